@@ -37,12 +37,15 @@
     <module>dcs-jdbc</module>
     <module>ha-postgres</module>
     <module>ha-datasource</module>
+    <module>ha-client</module>
+    <module>ha-operations</module>
     <module>ha-agent</module>
     <module>ha-micrometer</module>
     <module>ha-spring-boot-starter</module>
     <module>ha-junit</module>
     <module>ha-cli</module>
     <module>ha-server</module>
+    <module>ha-simulator</module>
     <module>system-tests</module>
     <module>examples/embedded-election</module>
     <module>examples/launcher</module>
@@ -167,6 +170,16 @@
       <dependency>
         <groupId>io.matriarch</groupId>
         <artifactId>ha-datasource</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>ha-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>ha-operations</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -163,8 +163,8 @@ check_dependencies() {
   [ "$(below io.matriarch:ha-core)" = "$expected" ] ||
     complain "ha-core brings something else than slf4j-api and jackson-core" "$(below io.matriarch:ha-core)" || return 1
   [ -z "$(below io.matriarch:dcs-jdbc)" ] || complain "dcs-jdbc brings more than ha-core" "$(below io.matriarch:dcs-jdbc)" || return 1
-  bad=$(grep -E ':test$|logback|log4j|slf4j-(simple|nop|jdk14|reload4j)|junit|assertj|awaitility|archunit|testkit' "$consumer/tree" || true)
-  [ -z "$bad" ] || complain "test artifacts or logging backends" "$bad" || return 1
+  bad=$(grep -E ':test$|logback|log4j|slf4j-(simple|nop|jdk14|reload4j)|junit|assertj|awaitility|archunit|testkit|org.yaml:snakeyaml' "$consumer/tree" || true)
+  [ -z "$bad" ] || complain "test artifacts, logging backends or a YAML reader" "$bad" || return 1
   check_one_netty "$consumer/path"
 }
 
@@ -228,9 +228,9 @@ start_store() {
 
 # as_module CLASS ARGUMENT...: replaces this shell with the program, on the module path as docs/java.md describes it.
 as_module() {
-  local split_packages='/org/apache/zookeeper/|/jsr305/'
-  exec timeout -k 300 "$consumer_seconds" "$java" "${brief_jvm[@]}" -cp "$(jars_like "$consumer/path" "$split_packages")" \
-    --module-path "$(jars_like "$consumer/path" "$split_packages" -v):$consumer/clone/examples/consumer/target/classes" \
+  local split_packages='/org/apache/zookeeper/|/jsr305/' path=${consumer_path:-$consumer/path}
+  exec timeout -k 300 "$consumer_seconds" "$java" "${brief_jvm[@]}" -cp "$(jars_like "$path" "$split_packages")" \
+    --module-path "$(jars_like "$path" "$split_packages" -v):${consumer_classes:-$consumer/clone/examples/consumer/target/classes}" \
     --add-modules ALL-MODULE-PATH,ALL-DEFAULT --module "com.example/com.example.$1" "${@:2}" </dev/null
 }
 
@@ -351,6 +351,7 @@ run_programs() (
     service_step "Spring Boot ${row%:*}" "${row%:*}" "${row#*:}" \
       -cp "$service/target/classes:$(<"$consumer/boot/${row%:*}/target/path")" com.example.ReportService
   done
+  run_released_examples
 )
 
 # What users get, used as they use it.

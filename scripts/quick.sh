@@ -23,6 +23,7 @@ tests_with_servers() {
   find $(modules) -path '*/src/test/*.java' -exec awk '
     FNR == 1 {
       module = substr(FILENAME, 1, index(FILENAME, "/src/"))
+      sub(/.*ha-operations/, "ha-postgres", module) # Its tests use the fixtures of that module.
       class = FILENAME; gsub(/^.*\/|\.java$/, "", class); class = module class
       file[class] = FILENAME
     }
@@ -66,8 +67,8 @@ quick_tests() {
     note about "no seeds: the simulator does not use $named"
   fi
   quick_lane core "$(grep -E '^ha-(core|postgres)/' <<<"$classes")" &
-  quick_lane testkit "$(grep '^ha-testkit/' <<<"$classes" | grep -Ev "$of_simulator")" &
-  quick_lane others "$(grep -Ev '^ha-(core|postgres|testkit)/' <<<"$classes")"
+  quick_lane testkit "$(grep -E '^ha-(testkit|simulator)/' <<<"$classes" | grep -Ev "$of_simulator")" &
+  quick_lane others "$(grep -Ev '^ha-(core|postgres|testkit|simulator)/' <<<"$classes")"
   wait
   note_test_results
 }

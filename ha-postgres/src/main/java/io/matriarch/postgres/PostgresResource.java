@@ -18,7 +18,6 @@ import io.matriarch.core.resource.ConfigurableResource;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.EpochResource;
 import io.matriarch.core.resource.FollowRequest;
-import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.Registration;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceListener;
@@ -36,9 +35,10 @@ import io.matriarch.core.tls.ClusterKey;
 import io.matriarch.core.wire.TlsCodec;
 import io.matriarch.postgres.archive.ArchiveGate;
 import io.matriarch.postgres.archive.ArchiveKeeper;
-import io.matriarch.postgres.check.Inspection;
 import io.matriarch.postgres.hang.HangWatch;
 import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.internal.Operations;
+import io.matriarch.postgres.internal.OperationsProvider;
 import io.matriarch.postgres.live.ChangeReviewer;
 import io.matriarch.postgres.live.LiveConfiguration;
 import io.matriarch.postgres.parameters.ControlledParameters;
@@ -60,7 +60,6 @@ import io.matriarch.postgres.tasks.lifecycle.StartTask;
 import io.matriarch.postgres.tasks.lifecycle.StopTask;
 import io.matriarch.postgres.tasks.rewind.RewindTask;
 import io.matriarch.postgres.tasks.upgrade.MarkFile;
-import io.matriarch.postgres.tasks.upgrade.UpgradeSteps;
 import io.matriarch.postgres.timeline.ArchiveGuard;
 import io.matriarch.postgres.timeline.Comparison;
 import io.matriarch.postgres.timeline.ForeignTimelines;
@@ -71,7 +70,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -110,9 +108,8 @@ public final class PostgresResource
   private final StartTask start;
   private final LiveConfiguration live;
   private final ChangeReviewer reviewer;
-  private final Inspection inspection;
   private final MarkFile upgradeMark;
-  private final UpgradeSteps upgrade;
+  private final Operations operations;
 
   /**
    * Takes the server as it is; nothing is started or stopped yet.
@@ -155,21 +152,20 @@ public final class PostgresResource
     promote = new PromoteTask(instance, checkpoints, slots.consumers(), archive);
     start = new StartTask(instance, interrupted, promote);
     live = new LiveConfiguration(instance);
-    inspection = new Inspection(instance, slots);
-    upgrade =
-        new UpgradeSteps(
-            instance,
-            upgradeMark,
-            stop,
-            slots::names,
-            () -> {
-              archive.rest();
-              gate.open();
-              slots.logical().forgetCopies();
-            });
+    Runnable beforeExchange =
+        () -> {
+          archive.rest();
+          gate.open();
+          slots.logical().forgetCopies();
+        };
+    operations =
+        OperationsProvider.find()
+            .map(provider -> provider.of(instance, upgradeMark, stop, slots, beforeExchange))
+            .orElseGet(Operations::missing);
     reviewer =
         new ChangeReviewer(
             instance,
+            operations::backupRefusals,
             new PostgresConfigBuilder(config.name(), config.scope(), config.dataDir()).build());
   }
 
@@ -177,7 +173,7 @@ public final class PostgresResource
   public ResourceReport observe(Call call) {
 
     ResourceReport report = upgradeMark.report(() -> hangWatch.report(() -> reporter.look(call)));
-    upgrade.tidy();
+    operations.tidy();
     reconnector.seen(report);
     afterLook.run();
     archive.seen(report);
@@ -379,17 +375,6 @@ public final class PostgresResource
   }
 
   @Override
-  public void retainFor(Set<Follower> followers, Call call) throws ResourceException {
-    retainFor(followers, Map.of(), call);
-  }
-
-  @Override
-  public void retainFor(Set<Follower> followers, Map<String, Long> leaderSlots, Call call)
-      throws ResourceException {
-    retainFor(new Retention(followers, leaderSlots, List.of(), Set.of()), call);
-  }
-
-  @Override
   public void retainFor(Retention retention, Call call) throws ResourceException {
     slots.keepFor(retention, keeper.retain(retention), call);
   }
@@ -483,7 +468,7 @@ public final class PostgresResource
 
   @Override
   public Steps upgradeSteps() {
-    return upgrade;
+    return operations.steps();
   }
 
   @Override
@@ -501,13 +486,9 @@ public final class PostgresResource
   }
 
   @Override
-  public Map<String, Object> inspect(Call call) throws ResourceException {
-    return inspection.ask(Optional.empty(), call.deadline());
-  }
-
-  @Override
-  public Map<String, Object> inspect(ClusterView view, Call call) throws ResourceException {
-    return inspection.ask(Optional.of(view), call.deadline());
+  public Map<String, Object> inspect(Optional<ClusterView> view, Call call)
+      throws ResourceException {
+    return operations.inspect(view, call.deadline());
   }
 
   @Override

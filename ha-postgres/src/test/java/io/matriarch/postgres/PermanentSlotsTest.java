@@ -282,9 +282,9 @@ class PermanentSlotsTest {
     b.resource.configure(
         "{\"slots\": {\"archive\": null, \"mine\": null}}", false, TestNode.call());
     b.sql("SELECT pg_create_physical_replication_slot('mine', true)");
-    Follower c = new Follower(NodeName.of("c"), OptionalLong.empty());
+    Follower c = new Follower(NodeName.of("c"), OptionalLong.empty(), false, false);
     b.retainFor("a", "c", "away");
-    b.resource.retainFor(Set.of(c), Map.of("archive", 1L), TestNode.call());
+    b.retainFor(Set.of(c), Map.of("archive", 1L));
     assertThat(slots(b)).isEqualTo("a,archive,away,c,mine");
 
     b.resource.retainFor(
@@ -351,14 +351,14 @@ class PermanentSlotsTest {
                 return true;
               }
               Map<String, Long> published = primary.look().slots();
-              primary.resource.retainFor(follower(replica), published, TestNode.call());
-              replica.resource.retainFor(follower(primary), published, TestNode.call());
+              primary.retainFor(follower(replica), published);
+              replica.retainFor(follower(primary), published);
               return false;
             });
   }
 
   private static Set<Follower> follower(TestNode node) {
-    return Set.of(new Follower(NodeName.of(node.name), OptionalLong.empty()));
+    return Set.of(new Follower(NodeName.of(node.name), OptionalLong.empty(), false, false));
   }
 
   private static String consume(TestNode node) throws Exception {

@@ -1,19 +1,14 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.check.Machine;
-import io.matriarch.agent.check.MemberFacts;
-import io.matriarch.agent.check.Observations;
-import io.matriarch.agent.check.Report;
-import io.matriarch.agent.check.StoreNodes;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.peers.Reply;
+import io.matriarch.agent.client.internal.peers.Roster;
+import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.agent.config.ProgramVersion;
 import io.matriarch.agent.config.RestSection;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Reply;
-import io.matriarch.agent.peers.Roster;
 import io.matriarch.agent.status.MetricsText;
-import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
@@ -22,6 +17,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.settings.Secrets;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.tls.PemException;
@@ -30,6 +26,11 @@ import io.matriarch.core.wire.Trial;
 import io.matriarch.core.wire.Trial.Need;
 import io.matriarch.core.wire.Trial.Outcome;
 import io.matriarch.core.wire.Versions;
+import io.matriarch.operations.internal.check.Machine;
+import io.matriarch.operations.internal.check.MemberFacts;
+import io.matriarch.operations.internal.check.Observations;
+import io.matriarch.operations.internal.check.Report;
+import io.matriarch.operations.internal.check.StoreNodes;
 import java.nio.file.Path;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -406,9 +407,7 @@ final class CheckRoutes implements AutoCloseable {
   }
 
   private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "check");
-    thread.setDaemon(true);
-    return thread;
+    return OwnThread.create("check", work);
   }
 
   @Override

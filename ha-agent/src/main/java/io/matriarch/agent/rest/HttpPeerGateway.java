@@ -1,11 +1,10 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.peers.Addressee;
-import io.matriarch.agent.peers.FailsafeRequest;
-import io.matriarch.agent.peers.PeerClient;
-import io.matriarch.agent.peers.PeerLeaseClient;
-import io.matriarch.agent.signing.Signer;
-import io.matriarch.agent.upgrade.Upgrades;
+import io.matriarch.agent.client.internal.peers.Addressee;
+import io.matriarch.agent.client.internal.peers.FailsafeRequest;
+import io.matriarch.agent.client.internal.peers.PeerClient;
+import io.matriarch.agent.client.internal.peers.PeerLeaseClient;
+import io.matriarch.agent.client.internal.signing.Signer;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MemberRecord;
@@ -21,6 +20,7 @@ import io.matriarch.core.peer.UpgradeGateway;
 import io.matriarch.core.tls.ClusterKey;
 import io.matriarch.core.wire.MemberStatusCodec;
 import io.matriarch.core.wire.ReviewCodec;
+import io.matriarch.operations.internal.upgrade.Upgrades;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

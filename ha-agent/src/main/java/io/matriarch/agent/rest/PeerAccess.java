@@ -1,9 +1,10 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.client.internal.peers.Caller;
+import io.matriarch.agent.client.internal.signing.Login;
 import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.config.CtlSection;
 import io.matriarch.agent.config.RestSection;
-import io.matriarch.agent.peers.Caller;
 import io.matriarch.agent.tls.TlsFileException;
 import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemException;
@@ -18,7 +19,11 @@ public final class PeerAccess {
   private final Caller caller;
 
   private PeerAccess(SSLContext tls, Optional<BasicCredentials> credentials) {
-    this.caller = new Caller(Optional.of(() -> tls), credentials);
+    this.caller = new Caller(Optional.of(() -> tls), credentials.map(PeerAccess::login));
+  }
+
+  static Login login(BasicCredentials credentials) {
+    return new Login(credentials.username(), credentials.password());
   }
 
   /**

@@ -2,7 +2,6 @@ package io.matriarch.agent.rest;
 
 import io.matriarch.agent.client.ClusterState;
 import io.matriarch.agent.client.RollingRestart;
-import io.matriarch.agent.rolling.RollingService;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.UnknownSettings;
@@ -10,11 +9,13 @@ import io.matriarch.core.config.Values;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.operations.Operation;
-import io.matriarch.core.rolling.Run;
-import io.matriarch.core.rolling.Run.State;
-import io.matriarch.core.rolling.StoredRun;
 import io.matriarch.core.upgrade.UpgradeRequest;
+import io.matriarch.operations.internal.restart.RollingService;
+import io.matriarch.operations.internal.restart.Run;
+import io.matriarch.operations.internal.restart.Run.State;
+import io.matriarch.operations.internal.restart.StoredRun;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -169,7 +170,7 @@ final class RollingRoutes {
   }
 
   private static Answer accepted(Run run) {
-    return Answer.json(202, SpacedJson.bytes(run.progress("")));
+    return Answer.json(202, Json.spaced(run.progress("")).getBytes(StandardCharsets.UTF_8));
   }
 
   private static Run.Request read(Map<String, Object> body) {

@@ -2,7 +2,7 @@ package io.matriarch.agent.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.agent.status.FailoverReport;
+import io.matriarch.agent.client.internal.status.FailoverReport;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.JournalEntry.Kind;
 import io.matriarch.core.api.JournalEntry.Phase;
@@ -238,7 +238,7 @@ class FailoverReportTest {
 
   @Test
   void withoutAChangeItIsADocumentOfNulls() {
-    String json = SpacedJson.text(FailoverReport.document(Statuses.replica().build(), List.of()));
+    String json = Json.spaced(FailoverReport.document(Statuses.replica().build(), List.of()));
 
     assertThat(json)
         .isEqualTo(
@@ -275,7 +275,8 @@ class FailoverReportTest {
                       Optional.of(parts[1])
                           .filter(word -> !word.equals("-"))
                           .map(word -> Phase.valueOf(word.toUpperCase(Locale.ROOT))),
-                      Arrays.stream(parts).skip(2).findFirst().map(NodeName::of)));
+                      Arrays.stream(parts).skip(2).findFirst().map(NodeName::of),
+                      Optional.empty()));
             });
     return entries;
   }

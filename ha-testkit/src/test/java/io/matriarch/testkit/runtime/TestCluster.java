@@ -8,6 +8,7 @@ import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.FailoverPolicy;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.Timing;
 import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.internal.runtime.Plugins;
@@ -118,10 +119,20 @@ final class TestCluster implements AutoCloseable {
             "http://" + node + ":8008/patroni",
             Tags.NONE,
             Optional.of("{}"),
-            false);
+            false,
+            Optional.empty());
     ClusterConfig config =
         new ClusterConfig(
-            "{}", false, timing, FailoverPolicy.DEFAULT, false, false, List.of(), List.of());
+            "{}",
+            false,
+            timing,
+            FailoverPolicy.DEFAULT,
+            false,
+            false,
+            SynchronousReplication.OFF,
+            Optional.empty(),
+            List.of(),
+            List.of());
     return new NodeRuntime(
         settings,
         config,
@@ -198,7 +209,7 @@ final class TestCluster implements AutoCloseable {
       if (node == null || node.ended().toCompletableFuture().isDone()) {
         return CompletableFuture.completedFuture(vote(member, false, "gone"));
       }
-      return node.failsafePing(ping.leader(), Optional.of(ping.ttl()))
+      return node.failsafePing(ping.leader(), Optional.of(ping.ttl()), Map.of())
           .handle(
               (answer, failure) ->
                   vote(member, answer instanceof FailsafeAnswer.Accepted, String.valueOf(answer)));

@@ -1,2 +1,0 @@
-/** The data of the page: overview, headline and changes of leader. Internal. */
-package io.matriarch.agent.page;
