@@ -2,11 +2,9 @@
 
 figures_folder=target/verify/figures
 figure_seconds=900
-# A copy of the newest released version, with class archives.
-compared=$PWD/target/compared
 
 # figures [PATTERN [OPTION...]]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
-# The options are for the three parts under load, or for the two parts named outage.
+# The options are for the two parts under load, or for the two parts named outage.
 # It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, pgBackRest, the fault tools, and two versions of PostgreSQL.
 figures() {
   local wanted=${1:-.} started=$SECONDS load
@@ -31,19 +29,12 @@ figures() {
 short_figures() {
   local pages
   figure_seconds=1800 figure matriarch-load under_load "$figures_folder/matriarch-load" "$@"
-  figure_seconds=1800 figure released-load released_load "$figures_folder/released-load" "$@"
   figure_seconds=2400 figure patroni-load under_load "$figures_folder/patroni-load" --patroni "$@"
   figure matriarch-clients clients "$figures_folder/clients.md"
   for pages in 25 250; do
     figure "matriarch-upgrade-$pages" bench_program UpgradeMain \
       "${MATRIARCH_UPGRADED_POSTGRES_BIN:-${MATRIARCH_POSTGRES_BIN:-}}" "${MATRIARCH_NEWEST_POSTGRES_BIN:-}" "$pages"
   done
-}
-
-# released_load LOGS OPTION...
-released_load() {
-  [ -x "$compared/bin/matriarch" ] || { say "bench: the released version is not in this clone, or cannot be built" && return 1; }
-  under_load "$1" --released "$compared/bin/matriarch" "${@:2}"
 }
 
 # outage_figures LAYOUT OPTION...
@@ -128,18 +119,10 @@ idle() {
   done
 }
 
-# share NAME FORMAT: the cells of a figure of the released version, of today's, and of the ratio of their medians.
-share() {
-  printf '%s | %s | ' "$(loaded released "$1" "$2")" "$(loaded matriarch "$1" "$2")"
-  LC_ALL=C awk -v old="$(loaded released "$1" EXACT)" -v new="$(loaded matriarch "$1" EXACT)" \
-    'BEGIN { print (old + 0 > 0 && new ~ /^[0-9]/ ? sprintf("%.0f %%", 100 * new / old) : "-") }'
-}
-
 # logged PATTERN: the first text that matches it in any log.
 logged() { cat "$figures_folder"/*.log | { grep -o "$1" || say unknown; } | sed -n 1p; }
 
 figures_page() {
-  local old="\`${released[-1]}\`" seconds='MEDIAN s (WORST s)'
   touch "$figures_folder/clients.md"
   cat <<TEXT
 \`./verify --figures\` measured these tables on $(date -u +%F) at commit $(git describe --always --dirty --exclude '*' 2>/dev/null || say unknown), in $(minutes_seconds $((SECONDS - started))) minutes.
@@ -159,7 +142,7 @@ Of $(outage_sum commits) acknowledged commits, $(outage_sum lost) were lost.
 
 ## Beside Patroni
 
-\`./verify --figures load\` measured the tables of this section and the next in one run, on $(date -u +%F). Only one cluster ran at a time. These were the conditions:
+\`./verify --figures load\` measured the tables of this section in one run, on $(date -u +%F). Only one cluster ran at a time. These were the conditions:
 
 - Matriarch was set up by \`init\` and \`join\`, with the built-in store, TLS, synchronous replication and \`fast_failover\`.
 - $(logged 'Patroni [0-9][0-9.]*') had an $(logged 'etcd [0-9][0-9.]*') server on each node, synchronous mode, failsafe mode, and TLS for PostgreSQL.
@@ -199,26 +182,6 @@ The next table shows the same clusters during $(size idle-seconds) idle seconds 
 | A replica's whole node |$(idle replica-node)
 
 A *whole node* is the agent, the store's server and Matriarch's [leash](security.md#the-leash) (the watchdog process), without PostgreSQL. Memory that these processes share, such as Java's libraries, counts once, and in full for each node.
-
-## Compared with the last release
-
-The same run measured the released version $old under the same conditions. Each version ran with the defaults of its own \`init\`, so \`ttl\` was $(loaded released ttl EXACT) for $old and $(loaded matriarch ttl EXACT) for this version.
-The class data sharing archives of both versions came from the same training, and $(loaded released class-archive 'SUM of COUNT') agents of $old and $(loaded matriarch class-archive 'SUM of COUNT') of this version used them.
-
-| Figure | $old | This version | This version as a share of $old |
-| --- | --- | --- | --- |
-| Switchover | $(share switchover "$seconds") |
-| Switchover: further gaps | $(share switchover-further "$seconds") |
-| The first switchover after the agents have started (one trial) | $(share first-switchover 'MEDIAN s') |
-| The postmaster is killed | $(share crash "$seconds") |
-| The postmaster is killed: further gaps | $(share crash-further "$seconds") |
-| The primary's machine dies | $(share machine "$seconds") |
-| The primary's machine dies: further gaps | $(share machine-further "$seconds") |
-| The leader's idle agent: share of a core | $(share leader-core 'MEDIAN %') |
-| A replica's idle agent: share of a core | $(share replica-core 'MEDIAN %') |
-| An idle server of the store: share of a core | $(share store-core 'MEDIAN %') |
-| Memory of the leader's whole node | $(share leader-node-memory 'MEDIAN MiB') |
-| Memory of a replica's whole node | $(share replica-node-memory 'MEDIAN MiB') |
 
 ## What clients notice
 

@@ -136,23 +136,8 @@ ready_for_load() {
   type -P openssl >/dev/null || quietly "$logs/openssl.log" "Installing openssl" apt_install openssl || die "install openssl"
 }
 
-# Copies the newest released version to $compared, and trains its class archives and ours in the same way.
-# The main tests leave archives from another training, so ours are never reused.
-ready_for_released_load() {
-  ensure_released "$logs/released.log"
-  rm -rf "$compared" "$distribution"/*.jsa
-  train_class_archives
-  [ -n "$MATRIARCH_RELEASED" ] || return 0 # The part released-load then fails, and says why.
-  cp -a "$MATRIARCH_RELEASED/matriarch" "$compared"
-  rm -f "$compared"/*.jsa
-  logs=$logs/compared distribution=$compared train_class_archives
-  [[ -e $compared/matriarch.jsa && -e $distribution/matriarch.jsa || ! -e $compared/matriarch.jsa && ! -e $distribution/matriarch.jsa ]] ||
-    die "only one of the two versions has got a class archive, so the comparison would be unfair; see classes.log in $logs and $logs/compared"
-}
-
 # only_figures [PATTERN [OPTION...]]
 only_figures() {
-  local released=("$released") # scripts/figures.sh reads it as a list.
   [[ ${1:-} != -* ]] || bad_option "--figures takes a pattern before '$1', such as load"
   if [[ ${1:-} == outage* ]]; then
     ready_for_clusters --dcs etcd # The class archives are trained on etcd too.
@@ -166,7 +151,7 @@ only_figures() {
     need etcdctl postgresql-newest postgresql-upgraded
   fi
   work_in_memory
-  if [[ released-load =~ ${1:-} ]]; then ready_for_released_load; else train_class_archives; fi
+  train_class_archives
   [[ ! matriarch-clients =~ ${1:-} || -n $(why_no_machines) ]] || ready_for_applications
   figures "$@"
 }

@@ -4,7 +4,6 @@ import io.matriarch.system.bench.Machine;
 import io.matriarch.system.bench.ProcessUse;
 import io.matriarch.system.bench.SharedMemory;
 import io.matriarch.system.cluster.EtcdProgram;
-import io.matriarch.system.cluster.Launcher;
 import io.matriarch.system.cluster.NodeSpec;
 import io.matriarch.system.cluster.PatroniProgram;
 import io.matriarch.system.cluster.ServerPrograms;
@@ -99,9 +98,7 @@ public final class LoadMain {
           PatroniProgram.require().version(), EtcdProgram.require().version());
     }
     options.numbers().forEach((option, number) -> figure(option.substring(2), number));
-    Installation cluster =
-        new Installation(
-            work, programs, options.ours(), options.released().orElseGet(Launcher::find));
+    Installation cluster = new Installation(work, programs, options.ours());
     say("the set-up begins");
     cluster.hurry(true);
     cluster.install(
@@ -175,8 +172,6 @@ public final class LoadMain {
           role + "-node-core",
           pids.stream().mapToDouble(pid -> cores.getOrDefault(pid, 0.0)).sum());
       figure(role + "-node-processes", pids.size());
-      Path maps = Path.of("/proc", Long.toString(cluster.agentPid(node)), "maps");
-      figure("class-archive", Files.readString(maps).contains("/matriarch.jsa") ? 1 : 0);
     }
     return true;
   }

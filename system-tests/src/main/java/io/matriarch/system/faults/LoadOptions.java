@@ -1,12 +1,10 @@
 package io.matriarch.system.faults;
 
 import io.matriarch.system.cluster.TrialException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -14,10 +12,8 @@ import java.util.TreeMap;
  *
  * @param flags the options without a value
  * @param rows those of the table that are measured
- * @param released the launcher of a released version, which then runs instead of this build's
  */
-record LoadOptions(
-    List<String> flags, List<String> rows, Map<String, Integer> numbers, Optional<Path> released) {
+record LoadOptions(List<String> flags, List<String> rows, Map<String, Integer> numbers) {
   /** The large WAL comes last, because each later rewind would copy it. */
   private static final List<String> ROWS =
       List.of(
@@ -28,9 +24,6 @@ record LoadOptions(
           "crash",
           "crash-failover",
           "large-crash");
-
-  private static final List<String> ROWS_OF_RELEASED =
-      List.of("idle", "switchover", "machine", "crash");
 
   private static final List<String> FLAGS = List.of("--patroni", "--endurance", "--namespaces");
 
@@ -55,7 +48,6 @@ record LoadOptions(
     List<String> flags = new ArrayList<>();
     List<String> rows = ROWS;
     Map<String, Integer> numbers = new TreeMap<>(DEFAULTS);
-    Optional<Path> released = Optional.empty();
     for (Iterator<String> words = arguments.iterator(); words.hasNext(); ) {
       String word = words.next();
       if (FLAGS.contains(word)) {
@@ -67,9 +59,6 @@ record LoadOptions(
         List<String> named = List.of(value.split(",", -1));
         require(ROWS.containsAll(named), word, value, "some of " + String.join(",", ROWS));
         rows = ROWS.stream().filter(named::contains).toList();
-      } else if (word.equals("--released")) {
-        require(value.startsWith("/"), word, value, "the absolute path of its bin/matriarch");
-        released = Optional.of(Path.of(value));
       } else {
         require(
             numbers.containsKey(word),
@@ -81,12 +70,10 @@ record LoadOptions(
       }
     }
     rows = new ArrayList<>(rows);
-    if (released.isPresent()) {
-      rows.retainAll(ROWS_OF_RELEASED);
-    } else if (!flags.contains("--patroni")) {
+    if (!flags.contains("--patroni")) {
       rows.remove("crash-failover"); // Matriarch already fails over in the row "crash".
     }
-    return new LoadOptions(flags, rows, numbers, released);
+    return new LoadOptions(flags, rows, numbers);
   }
 
   private static void require(boolean right, String place, String value, String remedy) {

@@ -28,8 +28,6 @@ class LoadMainTest {
   void eachProductGetsItsRows() {
     assertThat(parse("--patroni").rows()).contains("store-leader", "crash-failover");
     assertThat(parse().rows()).contains("store-leader").doesNotContain("crash-failover");
-    assertThat(parse("--released", "/old/bin/matriarch").rows())
-        .containsExactly("idle", "switchover", "machine", "crash");
   }
 
   @Test
