@@ -1,6 +1,5 @@
 package io.matriarch.postgres.predecessor;
 
-
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.model.ScheduledRestart;
 import io.matriarch.core.wire.MemberCodec;
