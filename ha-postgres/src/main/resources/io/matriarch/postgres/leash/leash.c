@@ -401,13 +401,16 @@ static void resume(void) {
   if (!postmaster_pid || go_on(postmaster_pid)) shared->resumed = stops;
 }
 
-/* Whether far more threads want to run than this process has processors. */
+static int processors(void) {
+  cpu_set_t allowed;
+  return sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : CPU_SETSIZE;
+}
+
+/* Whether far more threads want to run than there are processors. */
 static int is_crowded(void) {
-  cpu_set_t processors;
   int runnable = 0;
   sscanf(head_of(AT_FDCWD, "/proc/loadavg"), "%*s %*s %*s %d", &runnable);
-  return sched_getaffinity(0, sizeof processors, &processors) == 0 &&
-         runnable >= CROWD * CPU_COUNT(&processors);
+  return runnable >= CROWD * processors();
 }
 
 static int agent_wants_to_run(void) {
@@ -460,17 +463,18 @@ static int halt_busy(pid_t pid) {
 
 /* Stops the server's busy processes until the agent is idle, but at most for a third of the time
  * since the last stop, and for about as long as they wait for each other anyway.
- * False if too few of them are busy for that to help. */
+ * Returns the milliseconds until the next stop may come. Every process gets a turn before then:
+ * a stop reshuffles the scheduler's queue, and the last ones in it would otherwise never run. */
 static int make_room(void) {
   static intmax_t ended_at;
   find_postmaster();
   /* An order whose instant passes would keep a replica's processes from being resumed. */
-  if (!postmaster_pid || (has_standby_signal() && (shared->suspend_at || shared->fence_at))) return 0;
+  if (!postmaster_pid || (has_standby_signal() && (shared->suspend_at || shared->fence_at))) return CALM_MS;
   spares = spared <= CROWD / 2; /* otherwise, short queries were the load at the last time */
   halted = spared = 0;
   shared->room_until = now_ms() + GIVEN_UP_MS;
   for_children(halt_busy);
-  int helps = halted >= CROWD / 2;
+  int helps = halted >= CROWD / 2; /* otherwise, other programs keep the machine busy */
   intmax_t end = now_ms() + sooner((now_ms() - ended_at) / 3, sooner(halted * TURN_MS, LONGEST_ROOM_MS));
   for (int idle = 0; helps && idle < 2 && now_ms() < end;) {
     usleep(ROOM_STEP_MS * 1000);
@@ -479,7 +483,8 @@ static int make_room(void) {
   ended_at = now_ms();
   resume();
   shared->room_until = 0;
-  return helps;
+  intmax_t rest = ended_at + 2 * halted * TURN_MS / processors() - now_ms();
+  return !helps ? 4 * CALM_MS : rest > CROWDED_MS ? rest : CROWDED_MS;
 }
 
 /* Linux can give each session of PostgreSQL as much processor time as all of the agent's threads
@@ -491,7 +496,7 @@ static _Noreturn void keep_agent_running(void) {
     usleep(wait * 1000);
     wait = shared->agent_pid && may_run() && is_crowded() ? CROWDED_MS : CALM_MS;
     if (wait == CROWDED_MS && agent_got_little() && agent_wants_to_run()) {
-      if (!make_room()) wait = 4 * CALM_MS;
+      wait = make_room();
       agent_got_little(); /* what it has used meanwhile does not count */
     }
   }
