@@ -134,7 +134,7 @@ If a cell is based on several trials, it gives their median, and the worst trial
 
 TEXT
   [[ $wanted == *alarms ]] || figures_tables
-  alarms_section
+  [[ ! matriarch-alarms =~ $wanted && ! patroni-alarms =~ $wanted ]] || alarms_section
   [ ! -s "$figures_folder/failed" ] || printf '\n## Failures\n\n%s\n' "$(cat "$figures_folder/failed")"
 }
 

@@ -11,10 +11,10 @@ import java.util.Optional;
 public interface ReplicatedResource extends ManagedResource {
 
   /**
-   * Compares the local copy's history with the source's. Probe lane; blocks until the deadline at
-   * most; idempotent; an unreachable source is {@link Divergence#UNKNOWN}, never an exception.
-   * Where divergence cannot be excluded cheaply (a primary that crashed on an older branch of
-   * history) the answer is {@link Divergence#DIVERGED}: realigning finds out.
+   * Compares the local copy's history with the source's. A lane of its own; blocks until the
+   * deadline at most; idempotent; an unreachable source is {@link Divergence#UNKNOWN}, never an
+   * exception. Where divergence cannot be excluded cheaply (a primary that crashed on an older
+   * branch of history) the answer is {@link Divergence#DIVERGED}: realigning finds out.
    *
    * @param source whose history
    * @param call until when

@@ -63,6 +63,7 @@ final class Dispatcher implements AutoCloseable {
   private final Lane<Event> storeLane;
   private final Lane<Event> probeLane;
   private final Lane<Event> maintenanceLane;
+  private final Lane<Event> comparisonLane;
   private final Lane<Event> watchdogLane;
   private final TaskRunner tasks;
   private final PromotionNotice notice = new PromotionNotice();
@@ -84,6 +85,8 @@ final class Dispatcher implements AutoCloseable {
     this.probeLane = new Lane<>(LaneKind.PROBE, queue::completion, ticker, threads, counters);
     this.maintenanceLane =
         new Lane<>(LaneKind.MAINTENANCE, queue::completion, ticker, threads, counters);
+    this.comparisonLane =
+        new Lane<>(LaneKind.COMPARISON, queue::completion, ticker, threads, counters);
     this.watchdogLane = new Lane<>(LaneKind.WATCHDOG, queue::completion, ticker, threads, counters);
     this.watchdog = plugins.watchdog();
     this.tasks = new TaskRunner(resource, plugins.peers(), queue, ticker, permits, threads);
@@ -226,7 +229,7 @@ final class Dispatcher implements AutoCloseable {
           },
           failure -> new ResourceEvent.ObserveFailed(observe.id(), failure));
     } else if (effect instanceof ResourceEffect.Compare compare) {
-      maintenanceLane.submit(
+      comparisonLane.submit(
           compare.call(),
           () ->
               new ResourceEvent.Compared(
@@ -356,6 +359,7 @@ final class Dispatcher implements AutoCloseable {
     storeLane.close();
     probeLane.close();
     maintenanceLane.close();
+    comparisonLane.close();
     watchdogLane.close();
   }
 }

@@ -10,6 +10,10 @@ enum LaneKind {
   PROBE("probe"),
   /** Whatever else is done to the resource beside tasks. */
   MAINTENANCE("chore"),
+  /**
+   * Comparisons with the leader, which hang if it has just died and must not delay its successor.
+   */
+  COMPARISON("compare"),
   /** What the watchdog is told. */
   WATCHDOG("watchdog"),
   /** Writes of fast failover, which must not wait behind a read. */
