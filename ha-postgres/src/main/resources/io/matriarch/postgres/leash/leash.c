@@ -58,7 +58,7 @@
 enum { AGAIN_MS = 100, ALONE_MS = 10000, SUSPENDED_MS = 80, STOPPING_MS = 10, PIDS = 1 << 22 };
 enum { MEASURE_MS = 100, MINUTE_MS = 60000, SLICE_NS = 100000, UPTIME_STEP_MS = 10 };
 enum { CROWD = 8, CALM_MS = 250, CROWDED_MS = 100, ROOM_STEP_MS = 5, TURN_MS = 3 };
-enum { LONGEST_ROOM_MS = 600, GIVEN_UP_MS = 5000, FORMER_MS = 2000 };
+enum { LONGEST_ROOM_MS = 600, SAMPLE_MS = 1000, GIVEN_UP_MS = 5000, FORMER_MS = 2000 };
 static char data[PATH_MAX], program[32] = "postgres\n";
 static int younger, partner = -1, timer = -1, changes = -1;
 static int suspend_server = -1, suspend_agent = -1;
@@ -70,6 +70,7 @@ static volatile struct {
   intmax_t suspend_at;         /* 0: never */
   intmax_t late[2], measure_until; /* by minute; it goes on measuring for a while without an order */
   pid_t agent_pid;             /* 0: no agent is connected */
+  intmax_t overdue_at;         /* a third of the time until fence_at has passed; 0: free */
   intmax_t room_until;         /* until then, resuming is left to make_room */
   intmax_t former_gone_at;     /* when to resume what a killed leash may have left stopped; 0: never */
   unsigned stops, resumed;     /* they differ while there may be something to resume */
@@ -406,11 +407,11 @@ static int processors(void) {
   return sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : CPU_SETSIZE;
 }
 
-/* Whether far more threads want to run than there are processors. */
-static int is_crowded(void) {
+/* How many threads want to run on each processor. */
+static int crowd(void) {
   int runnable = 0;
   sscanf(head_of(AT_FDCWD, "/proc/loadavg"), "%*s %*s %*s %d", &runnable);
-  return runnable >= CROWD * processors();
+  return runnable / processors();
 }
 
 static int agent_wants_to_run(void) {
@@ -426,16 +427,12 @@ static int agent_wants_to_run(void) {
   return wants;
 }
 
-/* Whether the agent has had less than a tenth of a processor since the previous call. */
-static int agent_got_little(void) {
-  static intmax_t used_before, asked_at;
+/* The processor time that the agent has used, in milliseconds. */
+static double agent_time(void) {
   clockid_t clock;
   struct timespec t;
   if (clock_getcpuclockid(shared->agent_pid, &clock) != 0 || clock_gettime(clock, &t) != 0) return 0;
-  intmax_t used = (intmax_t)t.tv_sec * 1000 + t.tv_nsec / 1000000, now = now_ms();
-  int little = (used - used_before) * 10 < now - asked_at;
-  used_before = used, asked_at = now;
-  return little;
+  return t.tv_sec * 1e3 + t.tv_nsec / 1e6;
 }
 
 /* Whether the process wants to run and may be stopped. PostgreSQL blocks signals while it allocates
@@ -492,13 +489,20 @@ static int make_room(void) {
  * privileged process could raise its priority. So the server has to wait for the agent instead,
  * for a quarter of the time at most. */
 static _Noreturn void keep_agent_running(void) {
+  double since = 0, used = 0;
   for (int wait = CALM_MS;;) {
     usleep(wait * 1000);
-    wait = shared->agent_pid && may_run() && is_crowded() ? CROWDED_MS : CALM_MS;
-    if (wait == CROWDED_MS && agent_got_little() && agent_wants_to_run()) {
+    int threads = shared->agent_pid && may_run() ? crowd() : 0;
+    wait = threads >= CROWD ? CROWDED_MS : CALM_MS;
+    if (threads >= CROWD) {
+      double time = now_ms() - since, got = agent_time() - used;
+      /* An agent that gets as much as two other threads is left alone until a renewal is overdue. */
+      int starves = got * threads < 2 * time || has_come(shared->overdue_at);
+      if (time > 2 * SAMPLE_MS) since += time / 2, used += got / 2;
+      if (!starves || !agent_wants_to_run()) continue;
       wait = make_room();
-      agent_got_little(); /* what it has used meanwhile does not count */
     }
+    since = now_ms(), used = agent_time();
   }
 }
 
@@ -570,6 +574,7 @@ static int answer(int agent) {
   if (n <= 0 || line[n - 1] != '\n') return 0;
   line[n] = 0;
   if (sscanf(line, "until %jd %jd", &fence, &kill) == 2 || strcmp(line, "free\n") == 0) {
+    if (fence != shared->fence_at) shared->overdue_at = fence ? now_ms() + (fence - now_ms()) / 3 : 0;
     shared->kill_at = kill < fence ? fence : kill;
     shared->fence_at = fence;
     send(partner, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL); /* the instant may be nearer now */
