@@ -390,6 +390,17 @@ class CheckTest {
             }));
   }
 
+  @TestFactory
+  Stream<DynamicTest> unprotectedCommits() {
+    return Stream.of(
+        says(
+            "Commits are unprotected",
+            c -> {
+              c.synchronous("on", 0, "b").keys.sync = "{\"leader\": \"a\", \"sync_standby\": null}";
+              c.nodes.keySet().retainAll(Set.of("a"));
+            }));
+  }
+
   private static DynamicTest says(String words, Consumer<CheckedCluster> change) {
     return dynamicTest(
         words,

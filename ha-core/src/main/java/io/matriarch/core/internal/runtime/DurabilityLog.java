@@ -31,8 +31,8 @@ final class DurabilityLog {
       switch (now) {
         case ONE_DISK ->
             warn.accept(
-                "commits are unprotected: no standby confirms them, so they are on this node's disk"
-                    + " only; run matriarchctl why to see what the replicas are waiting for");
+                "commits are unprotected: no standby is available, so new commits will be only on"
+                    + " this node's disk until a replica has caught up");
         case BLOCKED ->
             warn.accept("commits are blocked: they wait for a standby that does not stream");
         default -> info.accept("commits are protected by a standby again");

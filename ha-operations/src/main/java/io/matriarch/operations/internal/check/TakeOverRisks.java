@@ -6,6 +6,8 @@ import static io.matriarch.agent.client.Assessment.Status.WARNING;
 
 import io.matriarch.agent.client.Assessment.Status;
 import io.matriarch.core.api.FastFailover;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.wire.SyncCodec;
 import java.util.List;
 import java.util.Optional;
 
@@ -88,7 +90,7 @@ final class TakeOverRisks extends Risks {
         "no-candidate",
         CRITICAL,
         known && forecast.survives().equals(Optional.of(false)) && !paused && !seen.storeFull(),
-        "No member can take over: " + forecast.obstacles() + ".",
+        "No member can take over: " + obstacles() + ".",
         seen.leaderName().isEmpty()
             ? "Start any members that are down. If there is still no leader after that, run a manual failover."
             : seen.replicas().isEmpty() && seen.missing().isEmpty()
@@ -107,6 +109,20 @@ final class TakeOverRisks extends Risks {
         seen.leaderName().isPresent() && !paused && fast.wanted() && !fast.inForce(),
         "Fast failover is not active: " + fast.reason() + ".",
         "Fix the cause. Until then, a failover takes up to ttl.");
+  }
+
+  private String obstacles() {
+    boolean unprotected =
+        seen.synchronous()
+            && seen.leaderName().isPresent()
+            && !seen.config().synchronous().strict()
+            && seen.view()
+                .flatMap(ClusterView::sync)
+                .flatMap(stored -> SyncCodec.decode(stored.value()))
+                .filter(sync -> sync.standbys().isEmpty())
+                .isPresent();
+    return forecast.obstacles()
+        + (unprotected ? ". Commits are unprotected: they are only on the primary's disk" : "");
   }
 
   /** The election knows nothing of lacks, so one member that it may choose in vain is critical. */
