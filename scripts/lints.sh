@@ -58,7 +58,7 @@ all_sources() { find $chosen -path '*/src/*.java' ! -name package-info.java; }
 changed_sources() {
   local changed
   if changed=$(git diff --name-only "${1:-$(git merge-base HEAD '@{upstream}' || say HEAD)}" -- && git ls-files -o --exclude-standard); then
-    all_sources | grep -xF "$changed" || true
+    all_sources | grep -xFf <(say "$changed") || true
   else
     all_sources
   fi 2>/dev/null
