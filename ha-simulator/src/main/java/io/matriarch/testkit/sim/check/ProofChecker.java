@@ -35,7 +35,7 @@ public final class ProofChecker implements Checker {
   /** For each node, the replicas that its last report showed behind. */
   private final Map<Integer, Map<String, Behind>> behind = new HashMap<>();
 
-  private record Behind(long offset, MonoTime since) {}
+  private record Behind(long offset, MonoTime since, MonoTime neverCaughtUpSince) {}
 
   private final Findings findings;
   private final ClusterFacts facts;
@@ -119,8 +119,10 @@ public final class ProofChecker implements Checker {
             (name, offset) -> {
               Behind old = before.get(name);
               if (offset < report.position().get().offset()) {
+                MonoTime first = old == null ? now : old.neverCaughtUpSince();
                 next.put(
-                    name, old != null && old.offset() == offset ? old : new Behind(offset, now));
+                    name,
+                    old != null && old.offset() == offset ? old : new Behind(offset, now, first));
               }
             });
     behind.put(node.index(), next);
@@ -129,6 +131,20 @@ public final class ProofChecker implements Checker {
   private boolean isSilent(SimNode leader, NodeName replica, MonoTime now) {
     Behind seen = behind.getOrDefault(leader.index(), Map.of()).get(replica.value());
     return seen != null && now.hasReached(seen.since().plus(SILENT_AFTER));
+  }
+
+  /** The replica has not caught up for a while, and lacks more than a failover may lose. */
+  private boolean isFarBehind(SimNode leader, NodeName replica, Step step) {
+    Behind seen = behind.getOrDefault(leader.index(), Map.of()).get(replica.value());
+    long mostLag = step.next().config().failover().maximumLag();
+    return seen != null
+        && step.next().now().hasReached(seen.neverCaughtUpSince().plus(SILENT_AFTER))
+        && step.next()
+            .resource()
+            .report()
+            .flatMap(ResourceReport::position)
+            .filter(primary -> primary.offset() - seen.offset() > mostLag)
+            .isPresent();
   }
 
   private static boolean isRead(Sync sync, Step step) {
@@ -167,7 +183,8 @@ public final class ProofChecker implements Checker {
                     .filter(
                         name ->
                             step.next().config().synchronous().strict()
-                                || !isSilent(leader, name, step.next().now()))
+                                || !(isSilent(leader, name, step.next().now())
+                                    || isFarBehind(leader, name, step)))
                     .anyMatch(name -> seen.confirmed().containsKey(name.value())));
   }
 }
