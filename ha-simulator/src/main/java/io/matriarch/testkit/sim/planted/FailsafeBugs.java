@@ -33,7 +33,7 @@ final class FailsafeBugs {
             "a leader with a slow store does not ask the members",
             () ->
                 PlantedBug.finding(
-                    honest -> s -> honest.find(s).with(Fact.FAILSAFE_CHECK_DUE, false)),
+                    honest -> s -> honest.find(s).without(FactSet.of(Fact.FAILSAFE_CHECK_DUE))),
             "L9"));
   }
 
