@@ -28,25 +28,25 @@
   <modules>
     <module>ha-bom</module>
     <module>ha-core</module>
-    <module>ha-testkit</module>
+    <module>testing/ha-testkit</module>
     <module>dcs-zookeeper</module>
     <module>dcs-etcd</module>
     <module>dcs-support</module>
     <module>dcs-consul</module>
     <module>dcs-kubernetes</module>
-    <module>dcs-jdbc</module>
+    <module>integrations/dcs-jdbc</module>
     <module>ha-postgres</module>
-    <module>ha-datasource</module>
-    <module>ha-client</module>
-    <module>ha-operations</module>
-    <module>ha-agent</module>
-    <module>ha-micrometer</module>
-    <module>ha-spring-boot-starter</module>
-    <module>ha-junit</module>
-    <module>ha-cli</module>
-    <module>ha-server</module>
-    <module>ha-simulator</module>
-    <module>system-tests</module>
+    <module>integrations/ha-datasource</module>
+    <module>agent/ha-client</module>
+    <module>agent/ha-operations</module>
+    <module>agent/ha-agent</module>
+    <module>integrations/ha-micrometer</module>
+    <module>integrations/ha-spring-boot-starter</module>
+    <module>testing/ha-junit</module>
+    <module>agent/ha-cli</module>
+    <module>agent/ha-server</module>
+    <module>testing/ha-simulator</module>
+    <module>testing/system-tests</module>
     <module>examples/embedded-election</module>
     <module>examples/launcher</module>
     <module>examples/valkey</module>

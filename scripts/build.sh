@@ -1,11 +1,11 @@
 # Building, only if something has changed. To be sourced after lib.sh, in the project's directory.
 
-built=system-tests/target/built
+built=testing/system-tests/target/built
 
 # Prints the first source that is newer than the last build.
 changed_source() {
   if [ -e "$built" ]; then
-    find .mvn/maven.config pom.xml ./*/pom.xml ./*/src examples/*/pom.xml examples/*/src -newer "$built" -print -quit
+    find .mvn/maven.config pom.xml {.,agent,examples,integrations,testing}/*/{pom.xml,src} -newer "$built" -print -quit
   else
     say "everything"
   fi
@@ -26,11 +26,11 @@ ensure_built() {
 
 # The class path of a built module beside those that it shares with the nodes.
 class_path() {
-  say "$1/target/classes:ha-server/target/matriarch/lib/*"
+  say "$1/target/classes:agent/ha-server/target/matriarch/lib/*"
 }
 
 # Agents and command lines take a third less processor time with an archive of the classes that they load.
-distribution=$PWD/ha-server/target/matriarch
+distribution=$PWD/agent/ha-server/target/matriarch
 class_lists=$PWD/target/class-lists
 
 # listing_classes COMMAND...: the agents that it starts list theirs.
@@ -64,7 +64,7 @@ train_class_archives() {
   [[ -n ${MATRIARCH_POSTGRES_BIN:-} && $PWD != *' '* && $distribution/matriarchctl.jsa -ot $built ]] && etcd_program >/dev/null || return 0
   rm -rf "$class_lists" "$distribution"/*.jsa && mkdir "$class_lists"
   MATRIARCHCTL_CDS=off quietly "$logs/classes.log" "Listing the classes that agents load" "$java" "${brief_jvm[@]}" \
-    -cp "system-tests/target/classes:system-tests/target/lib/*" io.matriarch.system.release.Training \
+    -cp "testing/system-tests/target/classes:testing/system-tests/target/lib/*" io.matriarch.system.release.Training \
     "$distribution/bin" "$class_lists" etcd zookeeper || return 0
   write_class_archives
 }

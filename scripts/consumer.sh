@@ -45,6 +45,7 @@ publish() {
 
 # published_jars MODULE SUFFIX: SUFFIX is empty, -sources or -javadoc.
 published_jars() {
+  set -- "${1##*/}" "$2"
   if [ -n "$2" ]; then
     find "$published/io/matriarch/$1" -name "$1-*$2.jar"
   else
@@ -97,7 +98,7 @@ of_core='/slf4j-api/|/tools/jackson/'
 # The documented example of a store, with its test, needs nothing but the kit's jar and its libraries.
 check_kit() {
   "${java}c" "${brief_jvm[@]/#/-J}" -proc:none -d "$consumer/kit" -cp "$(<"$consumer/boot/service/target/path")" \
-    ha-testkit/src/test/java/io/matriarch/testkit/example/*.java
+    testing/ha-testkit/src/test/java/io/matriarch/testkit/example/*.java
 }
 
 # The user's local repository serves the libraries of others; what it lacks comes from the network.
@@ -199,7 +200,7 @@ serve_zookeeper() {
     admin.enableServer=false >"$1/zoo.cfg"
   say '<configuration><appender name="out" class="ch.qos.logback.core.ConsoleAppender"><encoder><pattern>%m%n</pattern>
     </encoder></appender><root level="info"><appender-ref ref="out"/></root></configuration>' >"$1/logback.xml"
-  exec "$java" "${brief_jvm[@]}" -Dlogback.configurationFile="$1/logback.xml" -cp "system-tests/target/lib/*" \
+  exec "$java" "${brief_jvm[@]}" -Dlogback.configurationFile="$1/logback.xml" -cp "testing/system-tests/target/lib/*" \
     org.apache.zookeeper.server.ZooKeeperServerMain "$1/zoo.cfg"
 }
 
@@ -293,7 +294,7 @@ service_through_failovers() {
     step "$what" quietly "$logs/spring-service-failover.log" "Testing examples/spring-service" consumer_mvn -nsu \
       -f "$consumer/boot/service/pom.xml" -DargLine="${brief_jvm[*]}" -Dtest=OrdersTest surefire:test || true
     step "that service with a role and ca.crt, on a cluster of init and join" quietly "$logs/spring-service-installed.log" \
-      "Running examples/spring-service" system-tests/install/spring-service "$consumer/boot/service/target/report-service-1.jar" || true
+      "Running examples/spring-service" testing/system-tests/install/spring-service "$consumer/boot/service/target/report-service-1.jar" || true
   fi
 }
 
@@ -308,7 +309,7 @@ actuator_shows() (
 run_service() {
   local log=$consumer/boot/$1/log pid status=0
   check_one_netty "$consumer/boot/$1/target/path" || return 1
-  grep -qF "$(basename ha-server/target/matriarch/lib/jackson-annotations-*)" "$consumer/boot/$1/target/path" ||
+  grep -qF "$(basename agent/ha-server/target/matriarch/lib/jackson-annotations-*)" "$consumer/boot/$1/target/path" ||
     complain "not the jackson-annotations that dcs-kubernetes needs" "$1" || return 1
   : >"$log"
   timeout -k 300 "$consumer_seconds" "$java" "${brief_jvm[@]}" "${@:3}" --server.address=127.0.0.1 --server.port=0 \

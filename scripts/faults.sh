@@ -66,7 +66,7 @@ installed() (
 with_places() {
   local PATH=$PATH:/usr/sbin:/sbin
   local command=("${java:-java}" -Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData
-    -cp "system-tests/target/classes:system-tests/target/lib/*"
+    -cp "testing/system-tests/target/classes:testing/system-tests/target/lib/*"
     "io.matriarch.system.faults.$1" "${@:2}")
   local apart=(setpriv --pdeathsig KILL unshare --net --mount --ipc --pid --fork --kill-child --mount-proc)
   local own_memory='mount -t tmpfs matriarch /dev/shm' work=${MATRIARCH_WORK_DIR:-/dev/shm}

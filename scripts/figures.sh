@@ -43,11 +43,11 @@ outage_figures() {
 }
 
 # clients REPORT
-clients() { system-tests/install/applications switchovers crash silence && cp target/verify/applications.md "$1"; }
+clients() { testing/system-tests/install/applications switchovers crash silence && cp target/verify/applications.md "$1"; }
 
 bench_program() {
   "${java:-java}" -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
-    -cp "system-tests/target/classes:system-tests/target/lib/*" "io.matriarch.system.bench.$1" "${@:2}"
+    -cp "testing/system-tests/target/classes:testing/system-tests/target/lib/*" "io.matriarch.system.bench.$1" "${@:2}"
 }
 
 # figure NAME COMMAND...: runs one part. Its log keeps the trials that ended before a failure or the deadline.

@@ -9,7 +9,7 @@ named=
 choose() {
   local before='' names
   named=$1
-  chosen=$(modules | grep -xF -e "$1" -e "examples/$1") || bad_option "there is no module '$1': write one of" $(modules)
+  chosen=$(modules | grep -xF -e "$1" -e "agent/$1" -e "examples/$1" -e "integrations/$1" -e "testing/$1") || bad_option "there is no module '$1': write one of" $(modules)
   until [ "$chosen" = "$before" ]; do
     before=$chosen
     # shellcheck disable=SC2001 # sed changes each line
@@ -67,8 +67,8 @@ quick_tests() {
     note about "no seeds: the simulator does not use $named"
   fi
   quick_lane core "$(grep -E '^ha-(core|postgres)/' <<<"$classes")" &
-  quick_lane testkit "$(grep -E '^ha-(testkit|simulator)/' <<<"$classes" | grep -Ev "$of_simulator")" &
-  quick_lane others "$(grep -Ev '^ha-(core|postgres|testkit|simulator)/' <<<"$classes")"
+  quick_lane testkit "$(grep -E '^testing/ha-(testkit|simulator)/' <<<"$classes" | grep -Ev "$of_simulator")" &
+  quick_lane others "$(grep -Ev '^(testing/)?ha-(core|postgres|testkit|simulator)/' <<<"$classes")"
   wait
   note_test_results
 }

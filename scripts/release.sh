@@ -37,7 +37,7 @@ jdk_tool() { "$jdk/bin/$1" -J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 "${@:2}"
 
 # release_tool CLASS ARGUMENT...
 release_tool() {
-  "$jdk/bin/java" "${brief_jvm[@]}" -cp "system-tests/target/classes:system-tests/target/lib/*" "io.matriarch.system.release.$1" "${@:2}"
+  "$jdk/bin/java" "${brief_jvm[@]}" -cp "testing/system-tests/target/classes:testing/system-tests/target/lib/*" "io.matriarch.system.release.$1" "${@:2}"
 }
 
 link_runtime() {
@@ -76,7 +76,7 @@ add_manual() {
 
 gather() {
   mkdir -p "$home/libexec"
-  cp -r ha-server/target/matriarch/lib ha-server/src/main/dist/{bin,etc} LICENSE "$home"
+  cp -r agent/ha-server/target/matriarch/lib agent/ha-server/src/main/dist/{bin,etc} LICENSE "$home"
   cp deploy/haproxy/haproxy.cfg "$home/etc"
   scripts/commit >"$home/lib/commit"
   add_manual
@@ -90,9 +90,9 @@ gather() {
 }
 
 add_bill_of_materials() {
-  local libraries=ha-server/target/libraries.json
-  if [ ! -e "$libraries" ] || [ -n "$(find .mvn/maven.config pom.xml ./*/pom.xml -newer "$libraries")" ]; then
-    mvn -B -Pbill-of-materials -pl ha-server -am -Denforcer.skip validate
+  local libraries=agent/ha-server/target/libraries.json
+  if [ ! -e "$libraries" ] || [ -n "$(find .mvn/maven.config pom.xml {.,agent,integrations}/*/pom.xml -newer "$libraries")" ]; then
+    mvn -B -Pbill-of-materials -pl :ha-server -am -Denforcer.skip validate
   fi
   release_tool BillOfMaterials "$libraries" "$home"
 }

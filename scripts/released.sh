@@ -13,9 +13,10 @@ in_this_clone() { git cat-file -e "$1^{commit}" 2>/dev/null; }
 # build_released COMMIT FOLDER: the jars of its modules and the distribution of its nodes, built apart
 # from this build; the folder appears only when it is complete.
 build_released() {
-  local new=$2.new module build server=ha-server
+  local new=$2.new module build server=agent/ha-server
   rm -rf "$new" && mkdir -p "$new/source" "$new/jars" || return 1
   git archive --output="$new/source.tar" "$1" && tar -xf "$new/source.tar" -C "$new/source" || return 1
+  [ -d "$new/source/$server" ] || server=ha-server
   [ -d "$new/source/$server" ] || server=examples/launcher
   (
     cd "$new/source" || exit 1
@@ -23,7 +24,7 @@ build_released() {
       -pl "$(published_modules | paste -s -d ,),$server" package)
     "${build[@]}" -o || "${build[@]}" || exit 1
     for module in $(published_libraries); do
-      cp "$module/target/$module-$(project_version).jar" "$new/jars/$module.jar" || exit 1
+      cp "$module/target/${module##*/}-$(project_version).jar" "$new/jars/${module##*/}.jar" || exit 1
     done
   ) || return 1
   mv "$new/source/$server/target/matriarch" "$new" || return 1
@@ -62,7 +63,7 @@ compile_released_programs() {
     ha-testkit/src/test/java/io/matriarch/testkit/example || return 1
   mapfile -t sources < <(find "$folder" -name '*.java' ! -name module-info.java)
   "${java}c" "${brief_jvm[@]/#/-J}" -proc:none -d "$folder/classes" -cp "$(class_path_of_all)" \
-    "${sources[@]}" system-tests/promise/DocumentedNames.java
+    "${sources[@]}" testing/system-tests/promise/DocumentedNames.java
 }
 
 check_released_programs() {

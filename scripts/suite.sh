@@ -47,10 +47,11 @@ set_up() {
 
 # Each test class is of one of these five kinds.
 tests_like() { tests_of_this_run | grep -E "$@" || true; }
-of_postgres='^(ha-postgres|ha-operations|ha-junit|ha-server|examples)/.*Test.java$'
+of_postgres='^(ha-postgres|agent/ha-operations|agent/ha-server|testing/ha-junit|examples)/.*Test.java$'
+of_stores='^(integrations/)?dcs-'
 postgres_tests() { tests_like "$of_postgres" | run_tests postgres surefire:test@default-test; }
-store_tests() { tests_like '^dcs-' | run_tests stores surefire:test@default-test; }
-library_tests() { tests_like -v "^dcs-|$of_postgres|$of_simulator|EndToEnd.java$" | run_tests libraries surefire:test@default-test; }
+store_tests() { tests_like "$of_stores" | run_tests stores surefire:test@default-test; }
+library_tests() { tests_like -v "$of_stores|$of_postgres|$of_simulator|EndToEnd.java$" | run_tests libraries surefire:test@default-test; }
 end_to_end_tests() { tests_like 'EndToEnd.java$' | run_tests end-to-end surefire:test@end-to-end; }
 simulated_tests() { tests_like "$of_simulator" | simulator_tests "$(if [ -n "$long" ]; then say 400; else say 30; fi)"; }
 
@@ -191,7 +192,7 @@ jobs_on_each_spring_boot() {
   elif [ -z "$MATRIARCH_RELEASED" ]; then
     note skipped "$what: not in this clone"
   else
-    step "$what" quietly "$logs/jobs-versions.log" "Running jobs on each Spring Boot" system-tests/jobs/versions "$MATRIARCH_RELEASED" || true
+    step "$what" quietly "$logs/jobs-versions.log" "Running jobs on each Spring Boot" testing/system-tests/jobs/versions "$MATRIARCH_RELEASED" || true
   fi
 }
 
@@ -228,7 +229,7 @@ try_strangers() {
   need fault-tools tcpdump etcd-3.5
   if can_have_places && type -P tcpdump >/dev/null && etcd_program >/dev/null && [ -n "${MATRIARCH_POSTGRES_BIN:-}" ]; then
     MATRIARCH_ETCD=$(etcd_program) step "$what; see $logs/strangers.log" \
-      quietly "$logs/strangers.log" "Trying four set-ups as a stranger" system-tests/strangers/trial || true
+      quietly "$logs/strangers.log" "Trying four set-ups as a stranger" testing/system-tests/strangers/trial || true
   else
     note skipped "$what: not on this kind of machine: the trial needs root, namespaces, tcpdump and etcd"
   fi
@@ -259,7 +260,7 @@ part_upgrade() {
   folder=$(released_folder "$released")
   [ -e "$folder/matriarch.deb" ] || quietly "$logs/released-package.log" "Building the package of $released, once" \
     build_released_package "$released" "$folder" || die "the released version has no package; see $logs/released-package.log"
-  RELEASED=$folder step "$what; see $logs/upgrade.log" quietly "$logs/upgrade.log" "Upgrading the package" system-tests/install/upgrade || true
+  RELEASED=$folder step "$what; see $logs/upgrade.log" quietly "$logs/upgrade.log" "Upgrading the package" testing/system-tests/install/upgrade || true
 }
 
 part_year() {

@@ -3,7 +3,7 @@
 
 # The part of the long tests that is running, if any.
 long=
-of_simulator='^ha-simulator/.*/sim/'
+of_simulator='^testing/ha-simulator/.*/sim/'
 
 modules() { sed -n 's|.*<module>\(.*\)</module>.*|\1|p' pom.xml | grep -v '^ha-bom'; }
 

@@ -12,12 +12,12 @@ in_seconds() {
 }
 
 simulator() {
-  "$java" -XX:+UseParallelGC -cp "ha-simulator/target/classes:$(class_path ha-testkit)" io.matriarch.testkit.sim.SimMain "$@"
+  "$java" -XX:+UseParallelGC -cp "testing/ha-simulator/target/classes:$(class_path testing/ha-testkit)" io.matriarch.testkit.sim.SimMain "$@"
 }
 
 # simulate OPTION ARGUMENT...
 simulate() {
-  local option=$1 seconds cases=${3:-ha-simulator/src/test/resources/corpus} status=0
+  local option=$1 seconds cases=${3:-testing/ha-simulator/src/test/resources/corpus} status=0
   case $option in
     --seed) [[ $# -eq 2 && $2 =~ ^[0-9]{1,18}$ ]] || bad_option "--seed needs one number of up to 18 digits, not '${*:2}'" ;;
     --seeds)
@@ -44,8 +44,8 @@ simulate() {
     2) exit 2 ;; # The simulator has refused its input, and said why.
     *) fail "the simulator: $*" ;;
   esac
-  [[ $1 != --case || ! $(dirname "$2") -ef ha-simulator/src/test/resources/open ]] ||
-    say "This case is a known finding that is not mended yet: see ha-simulator/spec/searches.md"
+  [[ $1 != --case || ! $(dirname "$2") -ef testing/ha-simulator/src/test/resources/open ]] ||
+    say "This case is a known finding that is not mended yet: see testing/ha-simulator/spec/searches.md"
 }
 
 # ready_for_clusters OPTION...: with the stores that these name.
@@ -105,7 +105,7 @@ only_jobs() {
   seconds=$(in_seconds "${1:-10m}")
   ready_for_clusters
   work_in_memory
-  MATRIARCH_LOGS=$PWD/$logs/servers system-tests/jobs/trial "$seconds"
+  MATRIARCH_LOGS=$PWD/$logs/servers testing/system-tests/jobs/trial "$seconds"
 }
 
 # only_launcher STORE: the integration test of examples/launcher on that store.
@@ -176,7 +176,7 @@ bench() {
       set -- --release "$PWD/$logs/packaged" --dcs etcd "${@:2}"
       ;;
   esac
-  exec "$java" -Xmx128m -XX:+UseSerialGC -XX:-UsePerfData -cp "system-tests/target/classes:system-tests/target/lib/*" \
+  exec "$java" -Xmx128m -XX:+UseSerialGC -XX:-UsePerfData -cp "testing/system-tests/target/classes:testing/system-tests/target/lib/*" \
     io.matriarch.system.bench.BenchMain "$@"
 }
 
@@ -184,13 +184,13 @@ try_install() {
   ready_for_machines
   need etcd-3.5 etcdctl
   step "docs/install-etcd.md as printed, and a failover; see $logs/install.log" \
-    quietly "$logs/install.log" "Following docs/install-etcd.md" system-tests/install/trial || true
+    quietly "$logs/install.log" "Following docs/install-etcd.md" testing/system-tests/install/trial || true
 }
 
 try_applications() {
   ready_for_applications
   step "docs/applications.md as printed, and what clients notice; see $logs/applications.log and target/verify/applications.md" \
-    quietly "$logs/applications.log" "Following docs/applications.md" system-tests/install/applications || true
+    quietly "$logs/applications.log" "Following docs/applications.md" testing/system-tests/install/applications || true
 }
 
 # try_own_store [CHAPTER...]
@@ -198,7 +198,7 @@ try_own_store() {
   local log=$logs/own-store${1:+-$1}.log
   ready_for_machines
   step "the built-in store: ${*:-docs/install.md as printed, faults and replacements}; see $log" \
-    quietly "$log" "Trying the built-in store" system-tests/install/own-store "$@" || true
+    quietly "$log" "Trying the built-in store" testing/system-tests/install/own-store "$@" || true
 }
 
 # try_year [MEGABYTES]
@@ -209,5 +209,5 @@ try_year() {
   [ -x "$cache/postgresql-$NEWEST_POSTGRES/bin/postgres" ] || quietly "$logs/postgresql-newest.log" "Fetching PostgreSQL $NEWEST_POSTGRES into $cache" \
     from_conda_forge "$cache/postgresql-$NEWEST_POSTGRES" "postgresql=$NEWEST_POSTGRES" || true
   MATRIARCH_UPGRADED_POSTGRES_BIN='' need postgresql-upgraded pgbackrest-newest
-  step "a year's operations; see target/verify/year.md" system-tests/install/year "$@" || true
+  step "a year's operations; see target/verify/year.md" testing/system-tests/install/year "$@" || true
 }

@@ -2,7 +2,7 @@
 #   docker build -f deploy/image/Dockerfile --build-arg POSTGRES=18 -t matriarch:0.3.0 .
 # POSTGRES is the major version, by default Debian's (bookworm: 15). DEBIAN decides how text is sorted. Keep both for existing data.
 # A major upgrade needs an image with two versions: POSTGRES="15 18".
-# system-tests/chart/chart-image.sh reads the lines ARG, ENV, USER and ENTRYPOINT to build the same without Docker.
+# testing/system-tests/chart/chart-image.sh reads the lines ARG, ENV, USER and ENTRYPOINT to build the same without Docker.
 ARG DEBIAN=bookworm
 
 FROM debian:${DEBIAN} AS build
@@ -11,7 +11,7 @@ COPY --from=eclipse-temurin:25-jdk /opt/java/openjdk /opt/jdk
 WORKDIR /source
 COPY . .
 RUN export JAVA_HOME=/opt/jdk PATH="/opt/jdk/bin:$PATH" && \
-    ./mvnw -B -q -Dmaven.test.skip=true -pl ha-server -am package && deploy/image/collect /opt/matriarch
+    ./mvnw -B -q -Dmaven.test.skip=true -pl :ha-server -am package && deploy/image/collect /opt/matriarch
 
 FROM debian:${DEBIAN}-slim
 ARG POSTGRES=

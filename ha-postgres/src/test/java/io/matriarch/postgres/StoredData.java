@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * What a released version has stored, as {@code system-tests/stored/record} saved it. The cluster
- * {@code demo} has switched over from node1 to node2, and has {@code work_mem} set to 7MB. A
- * restart of node1 and a switchover back are scheduled. From format 2 on, it is synchronous.
+ * What a released version has stored, as {@code testing/system-tests/stored/record} saved it. The
+ * cluster {@code demo} has switched over from node1 to node2, and has {@code work_mem} set to 7MB.
+ * A restart of node1 and a switchover back are scheduled. From format 2 on, it is synchronous.
  */
 public final class StoredData {
   public static final String FORMATS = "io.matriarch.postgres.StoredData#formats";
