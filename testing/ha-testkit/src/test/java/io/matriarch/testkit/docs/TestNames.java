@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -25,7 +27,9 @@ final class TestNames {
       Pattern.compile("\\bclass \\w+\\s+((?:extends|implements)[^{]*)\\{");
   private static final Pattern WORD = Pattern.compile("\\w+");
 
-  private final Map<String, String> classes = new HashMap<>();
+  /** Several modules can have a class of the same name. */
+  private final Map<String, List<String>> classes = new HashMap<>();
+
   private final Map<String, Path> scenarios = new HashMap<>();
 
   private TestNames() {}
@@ -48,12 +52,11 @@ final class TestNames {
   }
 
   private boolean isIn(String type, Pattern method) {
-    String source = classes.get(type);
-    if (source == null) {
-      return false;
-    }
-    return method.matcher(source).find()
-        || parents(source).anyMatch(parent -> isIn(parent, method));
+    return classes.getOrDefault(type, List.of()).stream()
+        .anyMatch(
+            source ->
+                method.matcher(source).find()
+                    || parents(source).anyMatch(parent -> isIn(parent, method)));
   }
 
   private static Stream<String> parents(String source) {
@@ -78,7 +81,8 @@ final class TestNames {
       if (name.endsWith(".scenario")) {
         scenarios.put(name, file);
       } else if (name.endsWith(".java") && holdsTests(file.toString())) {
-        classes.put(name.substring(0, name.length() - ".java".length()), read(file));
+        String type = name.substring(0, name.length() - ".java".length());
+        classes.computeIfAbsent(type, any -> new ArrayList<>()).add(read(file));
       }
       return FileVisitResult.CONTINUE;
     }
