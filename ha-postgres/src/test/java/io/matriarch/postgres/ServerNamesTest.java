@@ -55,6 +55,7 @@ class ServerNamesTest {
       Map.of(
           "ssl_crl_dir", 14,
           "archive_library", 15,
+          "pg_database_collation_actual_version", 15,
           "failover", 17,
           "invalidation_reason", 17,
           "synced", 17,
