@@ -115,7 +115,7 @@ outage() {
     "$(loaded matriarch "$1-lost" SUM)" "$(loaded patroni "${2:-$1}-lost" SUM)"
 }
 
-# idle NAME: the cells of a process, or of a node.
+# idle NAME: the cells of a process.
 idle() {
   local agent
   for agent in matriarch patroni; do
@@ -190,10 +190,8 @@ The next table shows the same clusters during $(size idle-seconds) idle seconds 
 | The leader's agent |$(idle leader)
 | A replica's agent |$(idle replica)
 | A server of the store |$(idle store)
-| The leader's whole node |$(idle leader-node)
-| A replica's whole node |$(idle replica-node)
 
-A *whole node* is the agent, the store's server and Matriarch's [leash](security.md#the-leash) (the watchdog process), without PostgreSQL. Memory that these processes share, such as Java's libraries, counts once, and in full for each node.
+The processes of a node share some of that memory, such as Java's libraries. [Interfaces](#interfaces) has the figures for a whole node, which count it once.
 
 ## What clients notice
 

@@ -28,7 +28,6 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -708,15 +707,6 @@ final class Installation {
   long storePid(NodeSpec node) {
     Process store = stores.get(node);
     return store.children().findFirst().orElse(store.toHandle()).pid();
-  }
-
-  /** The agent, the store's server, and the leash if one runs on this machine. */
-  Set<Long> pidsWithoutPostgres(NodeSpec node) {
-    Set<Long> pids = new HashSet<>(List.of(agentPid(node), storePid(node)));
-    places.get(node).processes().stream()
-        .filter(process -> process.info().commandLine().orElse("").contains("leash"))
-        .forEach(process -> pids.add(process.pid()));
-    return pids;
   }
 
   /** Starts a script on the clients' machine, where libpq finds the primary. */

@@ -2,7 +2,6 @@ package io.matriarch.system.faults;
 
 import io.matriarch.system.bench.Machine;
 import io.matriarch.system.bench.ProcessUse;
-import io.matriarch.system.bench.SharedMemory;
 import io.matriarch.system.cluster.EtcdProgram;
 import io.matriarch.system.cluster.NodeSpec;
 import io.matriarch.system.cluster.PatroniProgram;
@@ -157,7 +156,6 @@ public final class LoadMain {
     NodeSpec primary = cluster.awaitReady();
     Map<Long, String> names = new LinkedHashMap<>();
     for (NodeSpec node : cluster.nodes()) {
-      cluster.pidsWithoutPostgres(node).forEach(pid -> names.put(pid, "leash"));
       names.put(cluster.agentPid(node), node.equals(primary) ? "leader" : "replica");
       names.put(cluster.storePid(node), "store");
     }
@@ -166,21 +164,11 @@ public final class LoadMain {
       before.put(pid, ProcessUse.of(pid).cpu());
     }
     Wait.pause(window);
-    Map<Long, Double> cores = new LinkedHashMap<>();
     for (long pid : names.keySet()) {
       ProcessUse use = ProcessUse.of(pid);
-      cores.put(pid, 100.0 * use.cpu().minus(before.get(pid)).toMillis() / window.toMillis());
+      double share = 100.0 * use.cpu().minus(before.get(pid)).toMillis() / window.toMillis();
       figure(names.get(pid) + "-memory", use.residentBytes() / (double) (1 << 20));
-      figure(names.get(pid) + "-core", cores.get(pid));
-    }
-    for (NodeSpec node : cluster.nodes()) {
-      Set<Long> pids = cluster.pidsWithoutPostgres(node);
-      String role = names.get(cluster.agentPid(node));
-      figure(role + "-node-memory", SharedMemory.residentBytes(pids) / (double) (1 << 20));
-      figure(
-          role + "-node-core",
-          pids.stream().mapToDouble(pid -> cores.getOrDefault(pid, 0.0)).sum());
-      figure(role + "-node-processes", pids.size());
+      figure(names.get(pid) + "-core", share);
     }
     return true;
   }
