@@ -9,6 +9,7 @@ import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,10 +25,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** The REST API in a program that has set none of the properties of the JDK's HTTP server. */
-@Isolated("it counts this JVM's connections")
 class GuestServerTest {
   private static final Duration SOON = Duration.ofSeconds(30);
 
@@ -66,8 +65,27 @@ class GuestServerTest {
   }
 
   @Test
-  void connectionsThatBrokeBeforeTheirAnswerAreNotKept() throws Exception {
-    long before = connections();
+  void connectionsThatBrokeBeforeTheirAnswerAreNotKept(@TempDir Path folder) throws Exception {
+    assertThat(outputOf(folder, BrokenConnections.class)).contains("no connection is kept");
+  }
+
+  /** Runs in a JVM of its own, because the count includes the connections of every server. */
+  static final class BrokenConnections {
+    private BrokenConnections() {}
+
+    static void main() throws Exception {
+      GuestServerTest test = new GuestServerTest();
+      test.start();
+      try {
+        test.breakConnections();
+        System.out.println("no connection is kept");
+      } finally {
+        test.stop();
+      }
+    }
+  }
+
+  private void breakConnections() throws Exception {
     CompletableFuture<NodeStatus> read = new CompletableFuture<>();
     AtomicInteger asked = new AtomicInteger();
     node.reread =
@@ -81,7 +99,7 @@ class GuestServerTest {
       send("GET /cluster HTTP/1.1\r\n\r\nGET /primary HTTP/1.1\r\n\r\n");
     }
     await().atMost(SOON).until(() -> asked.get() == 10);
-    assertThat(connections()).isGreaterThan(before);
+    assertThat(connections()).isGreaterThanOrEqualTo(10);
 
     for (Socket socket : sockets) {
       socket.setSoLinger(true, 0);
@@ -89,7 +107,7 @@ class GuestServerTest {
     }
     read.complete(node.status);
 
-    await().atMost(SOON).untilAsserted(() -> assertThat(connections()).isLessThanOrEqualTo(before));
+    await().atMost(SOON).untilAsserted(() -> assertThat(connections()).isZero());
   }
 
   @Test
@@ -108,24 +126,29 @@ class GuestServerTest {
   @Test
   @Tag("modules")
   void theApiAnswersAgainAfterTheHeapWasFull(@TempDir Path folder) throws Exception {
+    String output =
+        outputOf(
+            folder,
+            FullHeap.class,
+            "-Xmx32m",
+            "-Dsun.net.httpserver.clockTick=200",
+            "-Dsun.net.httpserver.idleInterval=1");
+
+    assertThat(output).contains("answers, and closes idle connections");
+  }
+
+  private static String outputOf(Path folder, Class<?> main, String... options) throws Exception {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of(options));
+    command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
     Path log = folder.resolve("log");
     Process program =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx32m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-Dsun.net.httpserver.clockTick=200",
-                "-Dsun.net.httpserver.idleInterval=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                FullHeap.class.getName())
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
-      assertThat(program.waitFor(90, TimeUnit.SECONDS)).isTrue();
-      assertThat(log).content().contains("answers, and closes idle connections");
+      assertThat(program.waitFor(90, TimeUnit.SECONDS)).as("the program has ended").isTrue();
+      return Files.readString(log);
     } finally {
       program.destroyForcibly();
     }
