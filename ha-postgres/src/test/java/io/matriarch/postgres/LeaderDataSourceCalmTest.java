@@ -38,12 +38,15 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.postgresql.PGConnection;
 
 @DisplayName("An application that follows a leader who stays")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+// The data source uses the last known LSN of a server that needs over a second to answer.
+@Tag("alone")
 class LeaderDataSourceCalmTest {
   private ThreeNodes cluster;
 
