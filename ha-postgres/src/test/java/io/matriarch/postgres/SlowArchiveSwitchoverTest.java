@@ -22,7 +22,11 @@ class SlowArchiveSwitchoverTest {
       """
       [ -e "$(dirname "$0")/slow" ] || exit 1
       if grep -qs '^ready' ../../node1/data/postmaster.pid; then when=before; else when=during; fi
-      [ -e standby.signal ] || exit 1
+      if [ ! -e standby.signal ]; then
+        # The primary asks before its stop. Answer when the successor's own calls have begun.
+        while [ -e "$(dirname "$0")/slow" ] && ! grep -qs matriarch.next "$(dirname "$0")/calls"; do sleep 0.05; done
+        exit 1
+      fi
       echo "$(basename "$(dirname "$PWD")") $when $2" >>"$(dirname "$0")/calls"
       [ $when = before ] && sleep 2 || while [ -e "$(dirname "$0")/slow" ]; do sleep 0.2; done
       exit 1
