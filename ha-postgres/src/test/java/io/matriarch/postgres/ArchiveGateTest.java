@@ -35,7 +35,7 @@ class ArchiveGateTest {
   void aReplicaStreamsBehindAClosedGate() throws Exception {
     archive = Files.createDirectories(harness.folder().resolve("archive"));
     Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
-    restore = "cp " + archive + "/%f %p";
+    restore = "[ ! -e " + archive + "/slow ] || sleep 0.5; cp " + archive + "/%f %p";
     a = harness.node("a").primary();
     a.sql("CREATE TABLE t (x int)");
     b = harness.node("b").with(c -> c.recoveryConf(Map.of("restore_command", restore)));
@@ -74,6 +74,8 @@ class ArchiveGateTest {
     await()
         .atMost(Duration.ofSeconds(15))
         .until(() -> b.look().streaming() && !Files.exists(marker(b)));
+    // The promotion then lasts long enough for the agent to notice that the stream has ended.
+    Files.createFile(archive.resolve("slow"));
 
     b.sql("SELECT pg_promote()");
 

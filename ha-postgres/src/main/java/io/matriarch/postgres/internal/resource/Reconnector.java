@@ -284,7 +284,11 @@ final class Reconnector implements AutoCloseable {
         freeSlot(source.get(), local.slot());
       }
       if (ended.getCount() > 0 && local().equals(Optional.of(local))) {
-        archive.bypass();
+        // During a pause, the stream may have ended because an operator is promoting the server.
+        // PostgreSQL must then see the archive's timelines, or it reuses one of their numbers.
+        if (!instance.settings().slots().paused()) {
+          archive.bypass();
+        }
         // SIGHUP wakes the startup process from its wait between two connection attempts.
         Signals.send(Signal.HUP, local.startup());
       }
