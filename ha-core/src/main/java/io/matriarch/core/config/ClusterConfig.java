@@ -17,6 +17,8 @@ import java.util.stream.Stream;
  * @param paused an operator took over: nothing is promoted, demoted or stopped automatically
  * @param failsafeMode the leader may stay one without store if all members agree
  * @param synchronous when a commit waits for replicas
+ * @param majority the state of the majority rule; empty unless that rule and a synchronous mode are
+ *     enabled
  * @param standbyCluster the cluster that this one follows as a whole
  * @param unbuiltModes keys of modes that are switched on and that this version does not implement;
  *     while there are any, this node must neither race nor promote
@@ -30,6 +32,7 @@ public record ClusterConfig(
     boolean paused,
     boolean failsafeMode,
     SynchronousReplication synchronous,
+    Optional<Majority> majority,
     Optional<StandbyCluster> standbyCluster,
     List<String> unbuiltModes,
     List<ConfigProblem> problems) {
@@ -44,6 +47,7 @@ public record ClusterConfig(
           false,
           false,
           SynchronousReplication.OFF,
+          Optional.empty(),
           Optional.empty(),
           List.of(),
           List.of());
@@ -78,6 +82,15 @@ public record ClusterConfig(
    */
   public static ClusterConfig parse(String json, boolean mixed) {
     return ClusterConfigReader.read(json, mixed);
+  }
+
+  /**
+   * {@return how many replicas must confirm a commit, however many are down} This is 0 outside
+   * strict mode. In strict mode it is 1, or more if the majority rule requires more.
+   */
+  public int fewestConfirmations() {
+    int byRule = Math.min(synchronous.standbys(), majority.orElse(Majority.NONE).confirmations());
+    return synchronous.strict() ? Math.max(1, byRule) : 0;
   }
 
   /** {@return {@code primary_stop_timeout}; empty if that is 0 or not set} */

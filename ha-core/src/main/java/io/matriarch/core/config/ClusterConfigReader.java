@@ -2,6 +2,7 @@ package io.matriarch.core.config;
 
 import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import io.matriarch.core.internal.shared.config.Values;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,15 +41,20 @@ final class ClusterConfigReader {
   }
 
   private ClusterConfig toConfig(String text) {
-
+    Timing timing = timing();
+    FailoverPolicy failover = failoverPolicy();
+    SynchronousReplication synchronous = synchronous();
     return new ClusterConfig(
         text,
         mixed,
-        timing(),
-        failoverPolicy(),
+        timing,
+        failover,
         flag("pause"),
         flag("failsafe_mode"),
-        synchronous(),
+        synchronous,
+        flag(MajorityKeys.ENABLED) && synchronous.mode() != Mode.OFF
+            ? Optional.of(MajorityKeys.read(document))
+            : Optional.empty(),
         standbyCluster(),
         document.get("citus") instanceof Map ? List.of("citus") : List.of(),
         problems);

@@ -1,5 +1,6 @@
 package io.matriarch.core.config;
 
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -101,9 +102,10 @@ public record SynchronousReplication(
   }
 
   /**
-   * {@return these settings as a patch for {@link ConfigChange#patch}} The patch contains all five
+   * {@return these settings as a patch for {@link ConfigChange#patch}} The patch contains all
    * related keys of the dynamic configuration. Except for {@code synchronous_mode}, a key that has
-   * its default value is mapped to null, which removes any value that was stored earlier.
+   * its default value is mapped to null, which removes any value that was stored earlier. These
+   * settings are an explicit choice, so the patch also disables the {@link Majority majority rule}.
    *
    * @throws IllegalArgumentException if these settings are invalid
    */
@@ -115,6 +117,8 @@ public record SynchronousReplication(
     patch.put("synchronous_node_count", standbys == 1 ? null : standbys);
     patch.put("maximum_lag_on_syncnode", maximumLag == 0 ? null : maximumLag);
     patch.put("synchronous_cross_site", crossSite == CrossSite.ANY ? null : crossSite.text());
+    patch.put(MajorityKeys.ENABLED, null);
+    patch.put(MajorityKeys.STATE, null);
     return Collections.unmodifiableMap(patch);
   }
 

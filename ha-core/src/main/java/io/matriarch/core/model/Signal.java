@@ -62,6 +62,11 @@ public enum Signal {
    * the leader to remove it from the synchronous set.
    */
   DISCARDING(Boolean.class),
+  /**
+   * Flag: the agent has set the tag {@code nosync} itself, for as long as the member is stopping or
+   * keeps the former data of an upgrade or a restore. The operator has not removed the member.
+   */
+  TEMPORARY_NOSYNC(Boolean.class),
   /** Flag: queries on the replica prevent it from replaying a large amount of WAL. */
   REPLAY_BLOCKED(Boolean.class),
   /** Text: the progress of a long recovery. */

@@ -142,6 +142,7 @@ public final class LastGoodConfig {
         used.paused(),
         used.failsafeMode(),
         used.synchronous(),
+        used.majority(),
         used.standbyCluster(),
         used.unbuiltModes(),
         problems);

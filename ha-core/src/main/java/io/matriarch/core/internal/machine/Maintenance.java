@@ -11,6 +11,7 @@ import io.matriarch.core.internal.maintenance.FailoverKeyCleaner;
 import io.matriarch.core.internal.maintenance.FollowerPlanner;
 import io.matriarch.core.internal.maintenance.HistoryWriter;
 import io.matriarch.core.internal.maintenance.InitializeWriter;
+import io.matriarch.core.internal.maintenance.MajorityWriter;
 import io.matriarch.core.internal.maintenance.MemberAnnouncer;
 import io.matriarch.core.internal.maintenance.UpgradeWriter;
 import io.matriarch.core.internal.maintenance.Write;
@@ -47,7 +48,8 @@ final class Maintenance {
           new ConfigPublisher(),
           new MemberAnnouncer(),
           new FailoverKeyCleaner(),
-          new HistoryWriter());
+          new HistoryWriter(),
+          new MajorityWriter());
   private static final Duration MAINTENANCE_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Duration LONGEST_CONFIGURING = Duration.ofSeconds(10);

@@ -10,6 +10,7 @@ import io.matriarch.core.internal.election.FailoverObstacle;
 import io.matriarch.core.internal.election.PausedPrimaryGuard;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.SwitchoverPreflight;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.election.TakeOverVotes;
 import io.matriarch.core.internal.election.TwinTimeline;
@@ -196,6 +197,12 @@ public final class MemberRecordFactory {
         : tags;
   }
 
+  private static boolean setsNosyncItself(NodeState state) {
+    return state.config().synchronous().mode() != Mode.OFF
+        && SwitchoverPreflight.mayConfirm(state.settings().tags())
+        && ownTags(state).nosync();
+  }
+
   /** An unlisted replica streams until its server stops, and the leader would list it again. */
   private static boolean hasLeftToStop(NodeState state) {
     RunState runState = runState(state);
@@ -249,6 +256,7 @@ public final class MemberRecordFactory {
             Signal.UNGUARDED_SOURCE,
             PausedPrimaryGuard.streamedFrom(new Situation(state, state.now())).orElse(null))
         .with(Signal.RECOVERY, recovery(state).orElse(null))
+        .with(Signal.TEMPORARY_NOSYNC, setsNosyncItself(state))
         .with(Signal.DISCARDING, discarding);
   }
 

@@ -39,6 +39,7 @@ public record Capabilities(boolean synchronous, boolean standbyCluster, boolean 
         read.paused(),
         read.failsafeMode(),
         waits ? read.synchronous() : SynchronousReplication.OFF,
+        read.majority().filter(_ -> waits),
         read.standbyCluster(),
         unsupported,
         read.problems());

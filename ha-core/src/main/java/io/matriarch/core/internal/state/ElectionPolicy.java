@@ -50,6 +50,7 @@ public record ElectionPolicy(Timing timing, Duration minimumBetween) {
         false,
         SynchronousReplication.OFF,
         Optional.empty(),
+        Optional.empty(),
         List.of(),
         List.of());
   }

@@ -133,6 +133,7 @@ final class TestCluster implements AutoCloseable {
             false,
             SynchronousReplication.OFF,
             Optional.empty(),
+            Optional.empty(),
             List.of(),
             List.of());
     return new NodeRuntime(
