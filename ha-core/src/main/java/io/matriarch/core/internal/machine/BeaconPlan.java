@@ -144,14 +144,15 @@ final class BeaconPlan {
   /**
    * Who must agree before this leader goes on without the store: every member that can be asked.
    * One whose record has gone stays for a ttl: the record may only have expired, as all do while
-   * the store is away, and who is not listed does not lead.
+   * the store is away, and who is not listed does not lead. A member that the sync document lists
+   * stays without a limit, because it may be the only one that has every commit.
    */
   private static Optional<SortedMap<NodeName, String>> topology(Draft draft) {
     if (!draft.config.failsafeMode() || !draft.store.reachable()) {
       return Optional.empty();
     }
     SortedMap<NodeName, String> members = new TreeMap<>(draft.store.documents().failsafe());
-    members.keySet().removeIf(name -> !missingLately(draft, name));
+    members.keySet().removeIf(name -> !missingLately(draft, name) && !isSynchronous(draft, name));
     draft
         .store
         .view()
@@ -168,6 +169,10 @@ final class BeaconPlan {
                     && Collections.frequency(all.values(), all.get(name)) > 1);
     members.values().removeIf(String::isEmpty);
     return Optional.of(members);
+  }
+
+  private static boolean isSynchronous(Draft draft, NodeName name) {
+    return draft.store.documents().sync().filter(sync -> sync.lists(name)).isPresent();
   }
 
   private static boolean missingLately(Draft draft, NodeName name) {
