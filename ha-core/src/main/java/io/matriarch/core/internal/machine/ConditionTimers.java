@@ -125,7 +125,8 @@ final class ConditionTimers {
                     .build());
     updateIdentity(draft, situation);
     giveUpPromotion(draft);
-    draft.sync = draft.sync.leaving(SyncMembers.isToLeave(situation), draft.now);
+    draft.sync =
+        draft.sync.leaving(SyncMembers.isToLeave(situation) || staysUnlisted(situation), draft.now);
     if (draft.watchdog.inherited()
         && situation.report().filter(ConditionTimers::tells).isPresent()) {
       draft.watchdog = draft.watchdog.settled();
@@ -305,5 +306,15 @@ final class ConditionTimers {
                 || draft.health.stalledSince().filter(draft.resource::judgedBefore).isPresent()
             ? draft.resource.judged(Optional.empty())
             : draft.resource;
+  }
+
+  /**
+   * Whether this replica has left the synchronous set to be reinitialized, and may still stream.
+   * Without its tag {@code nosync}, the leader would list and unlist it in a loop.
+   */
+  private static boolean staysUnlisted(Situation s) {
+    return s.state().sync().leavingSince().isPresent()
+        && s.state().requests().rebuild().isPresent()
+        && s.running(Role.REPLICA);
   }
 }
