@@ -52,9 +52,9 @@ etcd3:
 # Only the node that creates the cluster reads this section.
 bootstrap:
   dcs:                      # initial dynamic configuration; change it later with edit-config
-    synchronous_mode: true  # a commit waits for a replica, so a failover does not lose it
+    synchronous_mode: quorum    # a commit waits for a replica, so a failover does not lose it
+    synchronous_majority: true  # with three or more databases, it waits for a majority of them
     fast_failover: true     # replaces a primary whose machine is gone within a few seconds
-    #synchronous_mode_strict: true      # block commits while no standby is available
     #failsafe_mode: true    # keep the primary up in a store outage if all members respond
     #ttl: 30                # seconds until the leader lock expires unless it is renewed
     postgresql:

@@ -4,6 +4,7 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.internal.shared.config.ConfigMerge;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import io.matriarch.postgres.internal.parameters.EffectiveSettings;
 import io.matriarch.postgres.internal.parameters.NewClusterDefaults;
 import java.time.Duration;
@@ -22,12 +23,12 @@ final class NewClusterConfig {
 
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
-  private Map<String, Object> document = NewClusterDefaults.withoutTiming();
+  private Map<String, Object> document = NewClusterDefaults.fixed();
 
   /** A document that was given whole and not changed since. */
   private Optional<String> verbatim = Optional.empty();
 
-  /** A document that was given whole gets no defaults, also after later changes. */
+  /** A document that was given whole gets only the default replication. */
   private boolean replaced;
 
   /** Members are on other machines, and prove themselves there. */
@@ -85,6 +86,14 @@ final class NewClusterConfig {
     verbatim = Optional.empty();
   }
 
+  /** Whether the settings show that the user expects replication to work as with Patroni. */
+  private boolean choosesAnotherReplication(PostgresConfig server) {
+    return document.get("maximum_lag_on_failover") != null
+        || EffectiveSettings.merge(server, Json.compact(document))
+            .parameters()
+            .containsKey("synchronous_standby_names");
+  }
+
   /**
    * @param server one of those that are to use it
    * @throws IllegalArgumentException a value that could not be used as it stands
@@ -92,7 +101,9 @@ final class NewClusterConfig {
   String toJson(PostgresConfig server) {
     Map<String, Object> complete = new LinkedHashMap<>(document);
     if (!replaced) {
-      NewClusterDefaults.addTiming(complete);
+      NewClusterDefaults.complete(complete);
+    } else if (!choosesAnotherReplication(server)) {
+      MajorityKeys.addDefault(complete);
     }
     // A node's credentials and a saved rolling restart are no settings of a cluster.
     ConfigChange given = ConfigChange.of(ClusterConfig.DEFAULT).replace(complete);

@@ -326,10 +326,10 @@ public final class PostgresNodeBuilder {
   }
 
   /**
-   * When commits of a new cluster wait for replicas; default: {@code on(1)}, so a commit waits for
-   * one standby as long as there is one. Change a running cluster with {@code
-   * ClusterClient.setSynchronousReplication}. {@link #buildChecked} warns if the cluster exists
-   * with another value.
+   * When commits of a new cluster wait for replicas; default: quorum mode with the {@link
+   * io.matriarch.core.config.Majority majority rule}, which any value given here replaces. Change a
+   * running cluster with {@code ClusterClient.setSynchronousReplication}. {@link #buildChecked}
+   * warns if the cluster exists with another value.
    *
    * @param value e.g. {@code SynchronousReplication.quorum(1)}. If it is strict, no commit is
    *     acknowledged until a second member streams
@@ -404,8 +404,11 @@ public final class PostgresNodeBuilder {
 
   /**
    * The whole dynamic configuration of a new cluster, as Patroni's {@code bootstrap.dcs}. It
-   * replaces this builder's defaults and earlier calls, and is stored as it is. A value in it that
-   * cannot be used is not refused: the running node treats it as any such value in the store.
+   * replaces this builder's defaults and earlier calls, and is stored as it is. If it sets none of
+   * {@code synchronous_mode}, {@code maximum_lag_on_failover} and {@code
+   * synchronous_standby_names}, the default of {@link #synchronousReplication} is added. A value in
+   * it that cannot be used is not refused: the running node treats it as any such value in the
+   * store.
    *
    * @param json an object
    * @return this builder

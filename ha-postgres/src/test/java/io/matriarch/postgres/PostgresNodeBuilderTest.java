@@ -110,12 +110,29 @@ class PostgresNodeBuilderTest {
     PostgresConfig server = PostgresConfig.builder("node1", "orders", folder).build();
     NewClusterConfig config = new NewClusterConfig();
 
-    config.replace("{\"ttl\": 1}");
-    assertThat(config.toJson(server)).isEqualTo("{\"ttl\": 1}");
+    config.replace("{\"ttl\": 1, \"synchronous_mode\": true}");
+    assertThat(config.toJson(server)).isEqualTo("{\"ttl\": 1, \"synchronous_mode\": true}");
 
-    config.replace("{\"failsafe_mode\": true}");
+    config.replace("{\"synchronous_mode\": false}");
     config.put("ttl", 40);
-    assertThat(config.toJson(server)).isEqualTo("{\"failsafe_mode\":true,\"ttl\":40}");
+    assertThat(config.toJson(server)).isEqualTo("{\"synchronous_mode\":false,\"ttl\":40}");
+  }
+
+  @Test
+  void aWholeConfigurationGetsTheMajorityRuleUnlessItChoosesItsReplication() {
+    PostgresConfig server = PostgresConfig.builder("node1", "orders", folder).build();
+    NewClusterConfig config = new NewClusterConfig();
+
+    config.replace("{}");
+    assertThat(ClusterConfig.parse(config.toJson(server)).majority()).isPresent();
+
+    for (String chosen :
+        List.of(
+            "{\"maximum_lag_on_failover\": 1048576}",
+            "{\"postgresql\": {\"parameters\": {\"synchronous_standby_names\": \"*\"}}}")) {
+      config.replace(chosen);
+      assertThat(config.toJson(server)).isEqualTo(chosen);
+    }
   }
 
   @Test
@@ -123,7 +140,8 @@ class PostgresNodeBuilderTest {
     PostgresConfig server = PostgresConfig.builder("node1", "orders", folder).build();
 
     assertThat(Json.object(new NewClusterConfig().toJson(server)).orElseThrow())
-        .containsEntry("synchronous_mode", true)
+        .containsEntry("synchronous_mode", "quorum")
+        .containsEntry("synchronous_majority", true)
         .containsEntry("fast_failover", true)
         .containsEntry("failsafe_mode", true);
     assertThat(ClusterConfig.parse(new NewClusterConfig().toJson(server)).timing())

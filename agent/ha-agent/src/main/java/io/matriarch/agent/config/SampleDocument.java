@@ -26,6 +26,8 @@ public final class SampleDocument {
           loop_wait: 10
           retry_timeout: 10
           ttl: 30
+          synchronous_mode: quorum
+          synchronous_majority: true
           postgresql:
             parameters:
               password_encryption: scram-sha-256

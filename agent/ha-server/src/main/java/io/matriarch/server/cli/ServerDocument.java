@@ -165,6 +165,10 @@ final class ServerDocument {
     dcs.put("loop_wait", 10);
     dcs.put("retry_timeout", 10);
     dcs.put("ttl", 30);
+    dcs.put("synchronous_mode", false);
+    notes.add(
+        "synchronous_mode: false keeps this server's replication as it is; remove that line for"
+            + " synchronous replication with the majority rule");
     dcs.put("postgresql", Map.of("parameters", shared));
     return dcs;
   }

@@ -336,7 +336,7 @@ final class Init implements Callable<Integer> {
     String replicator = adopt ? ADOPTED_REPLICATOR : "replicator";
     Section model = logins(superuser, replicator);
     List<String> rules = nodeRules(superuser, replicator);
-    Map<String, Object> dynamic = NewClusterDefaults.withoutTiming();
+    Map<String, Object> dynamic = NewClusterDefaults.fixed();
     below(dynamic, "postgresql").put("pg_hba", rules);
     Map<String, Object> document = options.document(new ClusterId("service", cluster), name, store);
     if (adopt) {
@@ -388,7 +388,7 @@ final class Init implements Callable<Integer> {
 
   private void applySettingsAndTiming(Map<String, Object> dynamic) {
     settings.forEach((key, value) -> set(dynamic, key, value));
-    NewClusterDefaults.addTiming(dynamic);
+    NewClusterDefaults.complete(dynamic);
     requireValid(dynamic);
   }
 

@@ -2,6 +2,7 @@ package io.matriarch.postgres.internal.parameters;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,12 +19,11 @@ public final class NewClusterDefaults {
   private NewClusterDefaults() {}
 
   /**
-   * Returns the defaults as a modifiable map, without {@code ttl}, {@code loop_wait} and {@code
-   * retry_timeout}. {@link #addTiming} adds those, because they depend on the user's settings.
+   * Returns the defaults as a modifiable map, without those that depend on the user's settings.
+   * {@link #complete} adds those.
    */
-  public static Map<String, Object> withoutTiming() {
+  public static Map<String, Object> fixed() {
     Map<String, Object> dynamic = new LinkedHashMap<>();
-    dynamic.put("synchronous_mode", true);
     dynamic.put("fast_failover", true);
     dynamic.put("failsafe_mode", true);
     dynamic.put("postgresql", new LinkedHashMap<>(Map.of("use_pg_rewind", true)));
@@ -31,11 +31,12 @@ public final class NewClusterDefaults {
   }
 
   /**
-   * Adds the short defaults for {@code ttl}, {@code loop_wait} and {@code retry_timeout}. If the
-   * user has set any of these keys, the others keep their general defaults instead, unless that
-   * combination is invalid.
+   * Adds the default replication, and the short defaults for {@code ttl}, {@code loop_wait} and
+   * {@code retry_timeout}. If the user has set any of these keys, the others keep their general
+   * defaults instead, unless that combination is invalid.
    */
-  public static void addTiming(Map<String, Object> dynamic) {
+  public static void complete(Map<String, Object> dynamic) {
+    MajorityKeys.addDefault(dynamic);
     boolean chosen = SECONDS.stream().anyMatch(key -> dynamic.containsKey(key.getKey()));
     if (!chosen || !ClusterConfig.parse(Json.compact(dynamic)).problems().isEmpty()) {
       SECONDS.forEach(key -> dynamic.putIfAbsent(key.getKey(), key.getValue()));

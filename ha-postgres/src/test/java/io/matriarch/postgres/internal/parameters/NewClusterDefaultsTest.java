@@ -26,7 +26,7 @@ class NewClusterDefaultsTest {
   void aNewClusterGetsAShortTtlUnlessTheUserHasChosenItsTiming(
       String given, int ttl, int loopWait, int retryTimeout) {
     Map<String, Object> dynamic = new LinkedHashMap<>(Json.object(given).orElseThrow());
-    NewClusterDefaults.addTiming(dynamic);
+    NewClusterDefaults.complete(dynamic);
     var parsed = ClusterConfig.parse(Json.compact(dynamic));
     assertThat(parsed.problems()).isEmpty();
     assertThat(parsed.timing())
