@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.matriarch.core.internal.shared.rewind.Stamps;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.FollowRequest;
@@ -153,6 +154,31 @@ class DiskFullTest {
     b.resource.rebuild(fromA, new TestTask());
     assertThat(beside()).singleElement().asString().startsWith("data.old-");
     assertThat(b.look().spoiled()).isFalse();
+  }
+
+  @Test
+  void onlyAnOrderDeletesCommitsThatAManualFailoverLost() throws Exception {
+    TestNode c = harness.node("c").cloneFrom(a);
+    c.resource.stopFollowing(c.cluster, new TestTask());
+    a.sql("CREATE TABLE lost AS SELECT 1");
+    b.awaitWalOf(a);
+    a.stop(StopMode.FAST);
+    c.resource.promote(TestNode.permit(), Stamps.forced("s 5 c1"), new TestTask());
+    b.with(config -> config.removeDataDirectoryOnDivergedTimelines(true));
+    await()
+        .atMost(LONG)
+        .until(() -> b.resource.compare(c.asSource(), TestNode.call()) == Divergence.DIVERGED);
+    resize(usedMegabytes() + 60);
+
+    assertThatThrownBy(() -> b.rebuildFrom(c))
+        .hasMessageEndingWith("only this member has: matriarchctl reinit test-cluster b");
+    assertThat(b.ask("TABLE lost")).isEqualTo("1");
+
+    Path earlier = Files.createDirectory(b.dataDir.resolveSibling("data.lost-1"));
+    reinit(c);
+    assertThat(earlier).isDirectory();
+    c.retainFor("b");
+    b.startFollowing(c);
   }
 
   @Test

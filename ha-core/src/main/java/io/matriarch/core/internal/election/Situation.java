@@ -4,6 +4,7 @@ import io.matriarch.core.config.StandbyCluster;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.shared.rewind.Stamps;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.LeaseTimes;
@@ -272,7 +273,10 @@ public final class Situation {
 
   /** Returns the task that promotes this node. The node must have a permit. */
   public TaskSpec promotion() {
-    return new TaskSpec.Promote(permit().orElseThrow(), epoch().map(Timeline::stamp).orElse(""));
+    String stamp = epoch().map(Timeline::stamp).orElse("");
+    long ended = state.sync().forcedTimeline();
+    boolean forced = ended > 0 && position().filter(own -> own.epoch() == ended).isPresent();
+    return new TaskSpec.Promote(permit().orElseThrow(), forced ? Stamps.forced(stamp) : stamp);
   }
 
   /** Whether this node's history was compared with this leader's, and has not diverged from it. */

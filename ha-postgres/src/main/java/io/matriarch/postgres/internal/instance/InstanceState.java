@@ -35,6 +35,7 @@ public final class InstanceState {
   private volatile List<String> ignored = List.of();
   private volatile boolean filling;
   private volatile boolean diverged;
+  private volatile boolean lostCommits;
   private volatile boolean seenAsPrimary;
   private volatile boolean promoting;
   private volatile Optional<Lsn> singleUserLsn = Optional.empty();
@@ -106,6 +107,19 @@ public final class InstanceState {
 
   public void diverged(boolean now) {
     diverged = now;
+    lostCommits &= now;
+  }
+
+  /**
+   * Whether the data may have acknowledged commits that a manual failover has lost. Such data is
+   * never rewound or overwritten, and only an operator deletes it.
+   */
+  public boolean holdsLostCommits() {
+    return lostCommits;
+  }
+
+  public void holdsLostCommits(boolean now) {
+    lostCommits = now;
   }
 
   /**
@@ -114,7 +128,7 @@ public final class InstanceState {
    */
   public void seenAsPrimary(boolean now) {
     if (now && !seenAsPrimary) {
-      diverged = false;
+      diverged(false);
     }
     seenAsPrimary = now;
   }

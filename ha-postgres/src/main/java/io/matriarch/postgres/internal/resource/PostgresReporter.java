@@ -376,6 +376,7 @@ final class PostgresReporter {
   private boolean rewindPossible(boolean hintsLogged) {
     return instance.settings().useRewind()
         && hintsLogged
+        && !instance.state().holdsLostCommits()
         && !instance.state().rewindRefused(instance.ticker().now());
   }
 

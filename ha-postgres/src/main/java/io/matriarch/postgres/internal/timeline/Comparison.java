@@ -75,7 +75,7 @@ public final class Comparison {
   public Finding examine(ReplicationSource source, MonoTime deadline)
       throws ResourceException, InterruptedException {
     try (Connection connection = connect(source, deadline)) {
-      return examine(local(deadline), connection);
+      return noted(examine(local(deadline), connection));
     } catch (SQLException e) {
       throw new ResourceException("cannot ask " + source.name() + ": " + e.getMessage(), e);
     }
@@ -264,8 +264,18 @@ public final class Comparison {
     return Optional.empty();
   }
 
-  private static Divergence verdict(Finding finding, ReplicationSource source) {
-    finding.obstacle().ifPresent(why -> LOG.warn("diverged from {}: {}", source.name(), why));
+  private Finding noted(Finding finding) {
+    instance.state().holdsLostCommits(finding.mayHoldLostCommits());
+    return finding;
+  }
+
+  private Divergence verdict(Finding finding, ReplicationSource source) {
+    noted(finding)
+        .obstacle()
+        .ifPresent(why -> LOG.warn("diverged from {}: {}", source.name(), why));
+    if (finding.mayHoldLostCommits()) {
+      LOG.warn("not rewinding: this member may have commits that a manual failover has lost");
+    }
     return finding.obstacle().isPresent() ? Divergence.DIVERGED : Divergence.IN_LINE;
   }
 

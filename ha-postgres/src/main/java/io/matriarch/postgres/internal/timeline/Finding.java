@@ -2,6 +2,7 @@ package io.matriarch.postgres.internal.timeline;
 
 import io.matriarch.core.internal.shared.rewind.RewindCheck;
 import io.matriarch.core.internal.shared.rewind.RewindCheck.WalMatch;
+import io.matriarch.core.internal.shared.rewind.Stamps;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.postgres.internal.wal.Lineage;
@@ -64,6 +65,17 @@ public final class Finding {
    */
   public boolean dataAreInLine() {
     return !hasForked() && unseenByRewind().isEmpty();
+  }
+
+  /**
+   * Whether the local data has diverged, and has missed a manual failover that may have lost
+   * acknowledged commits. The data may then be the last copy of those commits.
+   */
+  boolean mayHoldLostCommits() {
+    return !dataAreInLine()
+        && source.spans().stream()
+            .skip(own.shared(source).size())
+            .anyMatch(span -> Stamps.isForced(span.stamp()));
   }
 
   /**

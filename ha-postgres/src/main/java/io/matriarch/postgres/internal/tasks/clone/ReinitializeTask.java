@@ -73,6 +73,13 @@ public final class ReinitializeTask {
     List<ReplicaMethod> methods =
         new ArrayList<>(instance.configure(request.clusterConfig()).copying().methods());
     methods.removeIf(method -> method.isBaseBackup() && request.source().servers().isEmpty());
+    if (instance.state().holdsLostCommits()) {
+      // A method with keep_data would overwrite the data, so it gets an empty directory instead.
+      methods.replaceAll(
+          m ->
+              new ReplicaMethod(
+                  m.name(), m.command(), false, m.noLeader(), m.noParams(), m.options()));
+    }
     if (methods.isEmpty()) {
       throw new ResourceException(
           "standby_cluster has no host to copy from; name one, or a method in standby_cluster.create_replica_methods");
@@ -190,7 +197,12 @@ public final class ReinitializeTask {
   }
 
   private static void retire(Replacement place, Path old, Optional<String> worthKeeping) {
-    if (worthKeeping.isEmpty()) {
+    if (place.withLostCommits().contains(old)) {
+      LOG.warn(
+          "the former data directory may have acknowledged commits that a manual failover has lost,"
+              + " and is kept as {}; rescue those commits, and then delete the directory",
+          old);
+    } else if (worthKeeping.isEmpty()) {
       place.remove(old);
     } else {
       LOG.warn(

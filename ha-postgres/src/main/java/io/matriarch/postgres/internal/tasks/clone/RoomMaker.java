@@ -61,6 +61,9 @@ final class RoomMaker {
 
   private static boolean settingsAllow(Instance instance) {
     CopySettings settings = instance.settings().copying();
+    if (instance.state().holdsLostCommits()) {
+      return false;
+    }
     if (instance.workMark().forbidsUse()) {
       return settings.removeOnRewindFailure();
     }
@@ -96,8 +99,13 @@ final class RoomMaker {
     FreeSpace cleared = place.room(found.databases(), true);
     if (cleared.isShort()) {
       throw refused(
-          "no room even without the present data: %s at %s; enlarge that volume"
-              .formatted(cleared, cleared.place()));
+          "no room even without the present data: %s at %s; enlarge that volume%s"
+              .formatted(
+                  cleared,
+                  cleared.place(),
+                  place.withLostCommits().isEmpty()
+                      ? ""
+                      : ", or move away " + place.withLostCommits()));
     }
     if (!allowed) {
       throw refused(

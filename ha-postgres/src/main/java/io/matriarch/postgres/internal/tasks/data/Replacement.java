@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
 public final class Replacement {
   private static final Logger LOG = LoggerFactory.getLogger(Replacement.class);
   private static final String OLD = "old";
+  private static final String LOST = "lost";
   private static final String FAILED = "failed";
 
   private final Instance instance;
@@ -117,7 +118,8 @@ public final class Replacement {
 
   /** The name under which what is there would be put aside now. */
   public Path nameAside() {
-    return Directories.aside(place, OLD, instance.ticker());
+    return Directories.aside(
+        place, instance.state().holdsLostCommits() ? LOST : OLD, instance.ticker());
   }
 
   /** Gives what is there that name; empty if there is nothing. */
@@ -178,6 +180,11 @@ public final class Replacement {
   /** What former replacements have put aside. */
   public List<Path> former() {
     return named(OLD);
+  }
+
+  /** Former data that may have commits that a manual failover lost. Only an operator deletes it. */
+  public List<Path> withLostCommits() {
+    return named(LOST);
   }
 
   /**

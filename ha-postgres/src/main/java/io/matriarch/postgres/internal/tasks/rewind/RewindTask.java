@@ -152,6 +152,13 @@ public final class RewindTask {
       // Once it has run as a replica only its WAL tells it from a copy, and that may be gone.
       instance.workMark().set(Work.CHANGING);
     }
+    if (instance.state().holdsLostCommits()) {
+      throw refused("this member may have commits that a manual failover has lost");
+    }
+    Replacement place = Replacement.of(instance);
+    if (place.isFixed() && !place.withLostCommits().isEmpty()) {
+      throw refused("pg_rewind would delete the lost commits in " + place.withLostCommits());
+    }
     Optional<String> objection = finding.objectionToRewind(major, isRemote(source));
     if (objection.isPresent()) {
       throw refused(
