@@ -23,6 +23,8 @@ import java.util.TreeMap;
  * @param reached for the same replicas, an offset that the replica's own reported position has
  *     reached. A position never lies inside a log record, so this offset is lower than the
  *     confirmed offset if that may lie inside a record
+ * @param catchingUp for each replica that is connected but cannot confirm commits yet, the offset
+ *     up to which it has the data. Commits keep waiting while such an offset advances
  * @param prompt whether a healthy replica confirms the report's position even if no further writes
  *     happen. If true, the node replaces a standby that stays behind. Pass false while replicas
  *     have no reason to send a confirmation
@@ -34,6 +36,7 @@ public record Confirmations(
     Optional<SyncStandbys> standbys,
     SortedMap<String, Long> confirmed,
     SortedMap<String, Long> reached,
+    SortedMap<String, Long> catchingUp,
     boolean prompt,
     boolean needed) {
 
@@ -41,6 +44,7 @@ public record Confirmations(
   public Confirmations {
     confirmed = copy(confirmed);
     reached = copy(reached);
+    catchingUp = copy(catchingUp);
   }
 
   /**
@@ -51,7 +55,7 @@ public record Confirmations(
    * @param confirmed the offset that each streaming replica has confirmed
    */
   public Confirmations(Optional<SyncStandbys> standbys, SortedMap<String, Long> confirmed) {
-    this(standbys, confirmed, confirmed, true, true);
+    this(standbys, confirmed, confirmed, new TreeMap<>(), true, true);
   }
 
   private static SortedMap<String, Long> copy(SortedMap<String, Long> offsets) {

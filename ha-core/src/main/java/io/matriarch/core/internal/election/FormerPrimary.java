@@ -76,7 +76,7 @@ public final class FormerPrimary {
     }
     // Without ranked timelines, the first commits wait for all formerly listed members.
     Sync sync = s.epoch().filter(FormerPrimary::ranksAll).orElse(null);
-    if (sync == null || wanted.strict()) {
+    if (sync == null) {
       return false;
     }
     // The record of a dead member still says that it runs.

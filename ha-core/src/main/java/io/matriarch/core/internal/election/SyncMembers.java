@@ -188,7 +188,6 @@ public final class SyncMembers {
   public static boolean isToLeave(Situation s) {
     boolean stops =
         s.state().requests().shutdownRequested()
-            || s.state().requests().detach().isPresent()
             || s.state().requests().restart().isPresent()
             || s.state().requests().rebuild().isPresent();
     return waitsToDiscard(s)

@@ -137,14 +137,10 @@ final class DetachManager {
   }
 
   /**
-   * Detaches a replica. A synchronous standby first waits for the leader to replace it, so that a
-   * failover stays possible.
+   * Detaches a replica. Its server goes on confirming commits, so it stays in the synchronous set.
    */
   private static Optional<String> leave(Draft draft, DetachRequest request) {
-    boolean current =
-        draft.store.dirtySince().isEmpty()
-            && draft.resource.dirtySince().isEmpty()
-            && draft.sync.leavingSince().isEmpty();
+    boolean current = draft.store.dirtySince().isEmpty() && draft.resource.dirtySince().isEmpty();
     if (current || draft.reached(request.deadline())) {
       end(draft, request, "detached: the replica keeps running");
     }

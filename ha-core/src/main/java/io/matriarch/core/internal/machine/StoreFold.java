@@ -119,6 +119,7 @@ final class StoreFold {
       draft.isolation = draft.isolation.withMembersKnownAt(draft.now.plus(ANNOUNCING));
     }
 
+    draft.store.view().ifPresent(last -> draft.sync = draft.sync.read(last, view, draft.now));
     Optional<PeerLease> before = draft.store.documents().peerLease();
     draft.store = draft.store.seen(view, draft.now, draft.wallClock);
     Optional<PeerLease> peerLease = draft.store.documents().peerLease();

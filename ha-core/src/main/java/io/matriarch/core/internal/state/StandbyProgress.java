@@ -2,6 +2,7 @@ package io.matriarch.core.internal.state;
 
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Confirmations;
 import java.time.Duration;
 import java.util.Collections;
@@ -11,18 +12,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Detects replicas that are connected to the primary but confirm no WAL. For the primary, a stalled
- * disk has the same effect as a lost machine, so only the confirmations count, not whether the
- * replica's agent answers.
+ * Detects replicas that make no progress. For the primary, a stalled disk has the same effect as a
+ * lost machine, so only the confirmations count, not whether the replica's agent answers.
  *
- * @param streaming the replicas that were streaming at the last observation, by their names in
- *     lower case
+ * @param standbys the replicas that were connected at the last observation, and those that commits
+ *     were waiting for, by their names in lower case
  * @param suspectUntil for each replica that was silent, until when it is the last choice for a
  *     synchronous standby
  * @param catchUp how fast each streaming replica catches up
  */
 public record StandbyProgress(
-    SortedMap<String, Standby> streaming,
+    SortedMap<String, Standby> standbys,
     SortedMap<String, MonoTime> suspectUntil,
     SortedMap<String, CatchUp> catchUp) {
 
@@ -70,8 +70,8 @@ public record StandbyProgress(
     /** Two observations in a row have found the replica behind the primary, at the same LSN. */
     STUCK,
     /**
-     * The replica has been stuck for too long, while another replica was confirming WAL or there
-     * was no other replica.
+     * The replica has been stuck for too long, while another replica was confirming WAL, or for so
+     * long that it counts as lost.
      */
     SILENT
   }
@@ -99,7 +99,7 @@ public record StandbyProgress(
       return behindSince.filter(since -> at.hasReached(since.plus(time))).isPresent();
     }
 
-    private Standby unmoved(MonoTime at, MonoTime now, boolean only) {
+    private Standby unmoved(MonoTime at, MonoTime now) {
       // A replica becomes silent at the third observation at the earliest, because the primary's
       // machine may have been frozen between the first two.
       boolean silent = pace != Pace.CONFIRMS && behindFor(SILENT_AFTER, at);
@@ -110,9 +110,7 @@ public record StandbyProgress(
               Pace.STUCK,
               stuckFor.plus(LeaseTimes.shorter(now.since(seenAt), LONGEST_GAP)),
               now);
-      return silent || (only && next.isLost())
-          ? next.with(behindSince, Pace.SILENT, next.stuckFor)
-          : next;
+      return silent || next.isLost() ? next.with(behindSince, Pace.SILENT, next.stuckFor) : next;
     }
 
     private Standby with(Optional<MonoTime> since, Pace newPace, Duration stuck) {
@@ -126,32 +124,23 @@ public record StandbyProgress(
    */
   public StandbyProgress seen(Confirmations seen, Lsn primary, MonoTime askedAt, MonoTime now) {
     SortedMap<String, Standby> next = new TreeMap<>();
-    seen.confirmed()
-        .forEach(
-            (name, offset) -> {
-              Lsn confirmed = new Lsn(offset);
-              // A lost replica counts as behind even if no prompt confirmation is expected. With
-              // remote_apply, none is expected once commits have stopped waiting for the replica.
-              boolean behind = (seen.prompt() || isLost(name)) && offset < primary.bytes();
-              next.put(
-                  key(name),
-                  standby(name)
-                      .filter(old -> old.confirmed().equals(confirmed))
-                      .filter(old -> behind && old.behindSince().isPresent())
-                      .map(old -> old.unmoved(askedAt, now, seen.confirmed().size() == 1))
-                      .orElse(
-                          new Standby(
-                              confirmed,
-                              Optional.of(now).filter(any -> behind),
-                              Pace.CONFIRMS,
-                              Duration.ZERO,
-                              now)));
-            });
-    int streams = next.size();
+    SortedMap<String, Long> connected = new TreeMap<>(seen.catchingUp());
+    connected.putAll(seen.confirmed());
+    for (String name : seen.standbys().orElse(SyncStandbys.NONE).names()) {
+      Lsn last = standby(name).map(Standby::confirmed).orElse(new Lsn(0));
+      next.put(key(name), observed(name, last, /* behind= */ true, askedAt, now));
+    }
+    connected.forEach(
+        (name, offset) -> {
+          // A lost replica counts as behind even if no prompt confirmation is expected. With
+          // remote_apply, none is expected once commits have stopped waiting for the replica.
+          boolean behind = (seen.prompt() || isLost(name)) && offset < primary.bytes();
+          next.put(key(name), observed(name, new Lsn(offset), behind, askedAt, now));
+        });
     if (next.values().stream().allMatch(standby -> standby.behindFor(COMMON_STALL, askedAt))) {
       next.replaceAll(
           (name, standby) ->
-              isSilent(name) || (streams == 1 && standby.isLost())
+              isSilent(name) || standby.isLost()
                   ? standby
                   : standby.with(Optional.of(now), Pace.STUCK, standby.stuckFor()));
     }
@@ -159,7 +148,7 @@ public record StandbyProgress(
     suspects.values().removeIf(now::hasReached);
     next.forEach(
         (name, standby) -> {
-          if (standby.pace() == Pace.SILENT) {
+          if (standby.pace() == Pace.SILENT && connected.containsKey(name)) {
             suspects.put(name, now.plus(SUSPECT_FOR));
           }
         });
@@ -167,6 +156,20 @@ public record StandbyProgress(
         Collections.unmodifiableSortedMap(next),
         Collections.unmodifiableSortedMap(suspects),
         sampled(seen, primary.bytes(), now));
+  }
+
+  private Standby observed(
+      String name, Lsn confirmed, boolean behind, MonoTime askedAt, MonoTime now) {
+    return standby(name)
+        .filter(old -> old.confirmed().equals(confirmed) && behind && old.behindSince().isPresent())
+        .map(old -> old.unmoved(askedAt, now))
+        .orElse(
+            new Standby(
+                confirmed,
+                Optional.of(now).filter(_ -> behind),
+                Pace.CONFIRMS,
+                Duration.ZERO,
+                now));
   }
 
   private SortedMap<String, CatchUp> sampled(Confirmations seen, long primary, MonoTime now) {
@@ -196,13 +199,18 @@ public record StandbyProgress(
    * problem of its own, which may be why its replicas confirm nothing.
    */
   public StandbyProgress excused() {
-    SortedMap<String, Standby> next = new TreeMap<>(streaming);
+    SortedMap<String, Standby> next = new TreeMap<>(standbys);
     next.replaceAll(
         (name, standby) ->
             standby.isLost()
                 ? standby
                 : standby.with(standby.behindSince(), standby.pace(), Duration.ZERO));
     return new StandbyProgress(Collections.unmodifiableSortedMap(next), suspectUntil, catchUp);
+  }
+
+  /** Whether this replica is connected, or commits wait for it. */
+  public boolean isTracked(String name) {
+    return standby(name).isPresent();
   }
 
   /** Whether this replica has confirmed nothing for so long that commits need not wait for it. */
@@ -248,7 +256,7 @@ public record StandbyProgress(
   }
 
   private Optional<Standby> standby(String name) {
-    return Optional.ofNullable(streaming.get(key(name)));
+    return Optional.ofNullable(standbys.get(key(name)));
   }
 
   private static String key(String name) {

@@ -1,6 +1,8 @@
 package io.matriarch.core.internal.state;
 
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
@@ -29,6 +31,7 @@ import java.util.TreeMap;
  * @param continuity what this process has observed without interruption about its data and the
  *     {@code sync} document
  * @param progress which replicas of this primary confirm nothing
+ * @param unattended the replicas of this primary whose agents have left the store
  * @param leavingSince since when this replica has been waiting to be removed from the synchronous
  *     set
  * @param told the role and state that this node last notified the other members of
@@ -55,6 +58,7 @@ public record SyncState(
     boolean promoted,
     Continuity continuity,
     StandbyProgress progress,
+    Map<NodeName, Unattended> unattended,
     Optional<MonoTime> leavingSince,
     String told,
     long forcedTimeline,
@@ -86,10 +90,19 @@ public record SyncState(
     }
   }
 
+  /**
+   * A replica without a record in the store.
+   *
+   * @param last the record that it had
+   * @param since when that record was first missed
+   */
+  public record Unattended(MemberRecord last, MonoTime since) {}
+
   public static SyncState initial() {
     return SyncStateBuilder.builder()
         .continuity(Continuity.NONE)
         .progress(StandbyProgress.NONE)
+        .unattended(Map.of())
         .told("")
         .openWrite(-1)
         .orderedAt(MonoTime.MIN)
@@ -111,6 +124,7 @@ public record SyncState(
               .acknowledged(0)
               .required(0)
               .progress(StandbyProgress.NONE)
+              .unattended(Map.of())
               .openedAt(Optional.empty())
               .promoted(alive)
               .build();
@@ -153,6 +167,15 @@ public record SyncState(
             .required(Math.max(required, reached))
             .openedAt(openedAt.or(() -> Optional.of(now)))
             .build();
+  }
+
+  /** Returns the state after a read of the store, which may lack the records of some replicas. */
+  public SyncState read(ClusterView before, ClusterView view, MonoTime now) {
+    Map<NodeName, Unattended> next = new TreeMap<>(unattended);
+    before.members().forEach((name, last) -> next.put(name, new Unattended(last, now)));
+    next.keySet()
+        .removeIf(name -> view.members().containsKey(name) || !progress.isTracked(name.value()));
+    return next.equals(unattended) ? this : withUnattended(Collections.unmodifiableMap(next));
   }
 
   /**

@@ -6,6 +6,7 @@ import io.matriarch.core.internal.election.EarlyStream;
 import io.matriarch.core.internal.election.RenamedLeader;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.Timeline;
+import io.matriarch.core.internal.state.SyncState;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.MemberRecord;
@@ -231,7 +232,9 @@ public final class EpochPlanner {
   }
 
   private static Optional<MemberRecord> member(Situation s, String name) {
-    return s.view().orElseThrow().members().values().stream()
+    return Stream.concat(
+            s.view().orElseThrow().members().values().stream(),
+            s.state().sync().unattended().values().stream().map(SyncState.Unattended::last))
         .filter(member -> member.name().value().equalsIgnoreCase(name))
         .findFirst();
   }

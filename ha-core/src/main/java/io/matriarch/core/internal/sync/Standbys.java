@@ -1,16 +1,17 @@
 package io.matriarch.core.internal.sync;
 
+import static io.matriarch.core.internal.sync.Replicas.isPreferred;
+import static io.matriarch.core.internal.sync.Replicas.rule;
+
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.UpgradeStanding;
-import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.state.CatchUp;
 import io.matriarch.core.internal.state.StandbyProgress;
 import io.matriarch.core.internal.state.SurveyState;
-import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
@@ -18,7 +19,6 @@ import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Confirmations;
-import io.matriarch.core.resource.ResourceReport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -57,6 +57,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
   /**
    * A replica that could become a synchronous standby.
    *
+   * @param mayLead the replica could take over, or vote, as far as its tags and its agent go
    * @param streams the replica streams now; if false, it is expected to stream soon
    * @param awaited the server's setting names the replica
    * @param listed the document names the replica, and this node has not been promoted yet
@@ -67,16 +68,13 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
    */
   private record Candidate(
       MemberRecord member,
+      boolean mayLead,
       boolean streams,
       boolean awaited,
       boolean listed,
       long confirmed,
       boolean silent,
       boolean suspect) {
-    boolean mayLead() {
-      return !member.tags().nofailover();
-    }
-
     String name() {
       return member.name().value();
     }
@@ -99,48 +97,43 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
     boolean opening = !s.running(Role.PRIMARY);
     StandbyProgress progress = s.state().sync().progress();
     List<Candidate> candidates = new ArrayList<>();
-    ClusterView view = s.view().orElseThrow();
-    for (MemberRecord member : view.members().values()) {
+    for (MemberRecord member : Replicas.all(s, seen)) {
       String name = member.name().value();
       boolean streams = seen.confirmed().containsKey(name);
       boolean expected =
           isThere(s, member)
               && (opening || inGrace(s, name) && awaited.contains(name) && mayFollow(s, member));
       expected |= awaited.contains(name) && UpgradeStanding.awaitsFirstStream(s, member.name());
-      if (mayConfirm(s, member) && (streams && !opening || expected)) {
+      if (Replicas.mayConfirm(s, member) && (streams && !opening || expected)) {
         long confirmed = seen.confirmed().getOrDefault(name, 0L);
         candidates.add(
             new Candidate(
                 member,
+                !member.tags().nofailover() && Replicas.hasAgent(s, member.name()),
                 streams,
                 awaited.contains(name),
                 opening && s.sync().filter(sync -> sync.lists(member.name())).isPresent(),
                 confirmed,
-                progress.isSilent(name),
+                streams && progress.isSilent(name),
                 !awaited.contains(name) && !s.reached(progress.suspectUntil(name))));
       }
     }
-    if (candidates.isEmpty() && !opening && !wanted.strict()) {
-      candidates.addAll(withoutRecords(s, seen, awaited));
-    }
+    int fewest = s.state().config().fewestConfirmations();
     if (wanted.maximumLag() > 0) {
-      long first = first(candidates, s) - wanted.maximumLag();
-      candidates.removeIf(candidate -> candidate.streams() && candidate.confirmed() < first);
+      List<Candidate> all = admitted(s, candidates);
+      candidates.removeIf(
+          c -> c.streams() && ahead(all, c, wanted.maximumLag()) >= Math.max(1, fewest));
     }
-    boolean several = candidates.size() > 1;
-    Predicate<Candidate> farBehind = c -> !opening && c.streams() && isFarBehind(s, c);
-    if (!wanted.strict() || candidates.stream().anyMatch(c -> !farBehind.test(c) && !c.silent())) {
-      candidates.removeIf(farBehind);
-    }
-    if (!wanted.strict()
-        && candidates.size() == 1
-        && isOfNoUse(s, candidates.get(0), awaited, several)) {
-      candidates.clear();
+    if (!opening) {
+      dropUseless(s, candidates, awaited, fewest);
     }
     candidates.sort(bestFirst());
     List<String> active =
         new ArrayList<>(
             active(heedsSites(s) ? bySite(s, candidates) : candidates, wanted.standbys()));
+    if (active.size() < fewest) {
+      active.clear();
+    }
     List<String> chosen =
         new ArrayList<>(active.subList(0, Math.min(active.size(), wanted.standbys())));
     Consumer<String> add =
@@ -155,64 +148,39 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
         .filter(any -> !chosen.isEmpty() || !wanted.strict())
         .ifPresent(add);
     return new Standbys(
-        SyncStandbys.names(active), SyncStandbys.names(chosen), misplaced(s, awaited, active));
+        SyncStandbys.names(active), SyncStandbys.names(chosen), misplaced(s, seen, active));
+  }
+
+  /** Returns how many replicas have confirmed more than this many bytes beyond the candidate. */
+  private static long ahead(List<Candidate> all, Candidate candidate, long bytes) {
+    return all.stream().filter(c -> c.confirmed() - bytes > candidate.confirmed()).count();
   }
 
   /**
-   * Returns the standbys that still stream although their member records have been missing for up
-   * to one ttl. All records expire while a primary survives a store outage in failsafe mode. If the
-   * leader unlisted its standbys before they had registered again, no member could take over from
-   * it.
+   * Removes the replicas that commits should not wait for. Protected commits wait for any replica
+   * that makes progress, however far behind it is, unless better replicas are enough. A primary
+   * that already commits alone lets a replica nearly catch up first.
    */
-  private static List<Candidate> withoutRecords(
-      Situation s, Confirmations seen, SortedSet<String> awaited) {
-    List<Candidate> kept = new ArrayList<>();
-    s.state()
-        .promises()
-        .missingSince()
-        .forEach(
-            (member, since) -> {
-              String name = member.value();
-              if (awaited.contains(name)
-                  && seen.confirmed().containsKey(name)
-                  && !s.reached(since.plus(s.ttl()))) {
-                kept.add(
-                    new Candidate(
-                        MemberRecord.addressOnly(member, ""),
-                        /* streams= */ true,
-                        /* awaited= */ true,
-                        /* listed= */ false,
-                        seen.confirmed().get(name),
-                        s.state().sync().progress().isSilent(name),
-                        /* suspect= */ false));
-              }
-            });
-    return kept;
+  private static void dropUseless(
+      Situation s, List<Candidate> candidates, SortedSet<String> awaited, int fewest) {
+    List<Candidate> admitted = admitted(s, candidates);
+    StandbyProgress progress = s.state().sync().progress();
+    Predicate<Candidate> useless =
+        c -> awaited.isEmpty() ? holdsUp(s, c) : c.streams() && progress.isLost(c.name());
+    if (fewest == 0 && admitted.stream().allMatch(useless)) {
+      candidates.removeIf(useless);
+    } else if (admitted.stream().filter(c -> !isFarBehind(s, c) && !c.silent()).count()
+        >= Math.max(1, fewest)) {
+      candidates.removeIf(c -> isFarBehind(s, c));
+    }
   }
 
-  /**
-   * Whether the primary should stop waiting for its only replica. The primary waits for that
-   * replica again only when the replica has nearly caught up. If several replicas stall together,
-   * the primary keeps waiting, because the cause is then more likely on the primary.
-   *
-   * @param several there are other replicas, but they are far behind
-   */
-  private static boolean isOfNoUse(
-      Situation s, Candidate replica, SortedSet<String> awaited, boolean several) {
-    return (s.state().sync().progress().isLost(replica.name()) && (!several || replica.silent()))
-        || (awaited.isEmpty() && replica.streams() && holdsUp(s, replica));
+  private static List<Candidate> admitted(Situation s, List<Candidate> candidates) {
+    return candidates.stream().filter(c -> Replicas.isAdmitted(s, c.member())).toList();
   }
 
   private static boolean heedsSites(Situation s) {
     return rule(s) != CrossSite.ANY && s.site().isPresent();
-  }
-
-  private static CrossSite rule(Situation s) {
-    return s.state().config().synchronous().crossSite();
-  }
-
-  private static boolean isPreferred(Situation s, MemberRecord member) {
-    return rule(s).prefers(s.site(), member.site());
   }
 
   /**
@@ -225,8 +193,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
     Predicate<Candidate> holdsUp = c -> holdsUp(s, c);
     List<Candidate> sound = bestFirst.stream().filter(holdsUp.negate()).toList();
     List<Candidate> ordered =
-        bestFirst.stream()
-            .filter(c -> rule(s).admits(s.site(), c.member().site()))
+        admitted(s, bestFirst).stream()
             .sorted(
                 Comparator.comparing(Candidate::silent)
                     .thenComparing(holdsUp::test)
@@ -301,15 +268,14 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
     return all.stream().filter(c -> c.member().site().equals(candidate.member().site()));
   }
 
-  private static SortedSet<String> misplaced(
-      Situation s, SortedSet<String> awaited, List<String> active) {
+  private static SortedSet<String> misplaced(Situation s, Confirmations seen, List<String> active) {
     if (!heedsSites(s)) {
       return SyncStandbys.NONE.names();
     }
-    SortedSet<String> names = new TreeSet<>(awaited);
+    SortedSet<String> names = new TreeSet<>(SyncPlanner.awaited(seen).names());
     s.sync().ifPresent(sync -> names.addAll(sync.standbys()));
     active.forEach(name -> names.remove(name));
-    for (MemberRecord member : s.view().orElseThrow().members().values()) {
+    for (MemberRecord member : Replicas.all(s, seen)) {
       if (isPreferred(s, member)) {
         names.remove(member.name().value());
       }
@@ -354,19 +320,14 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
     }
     SortedSet<String> awaited = seen.standbys().orElse(SyncStandbys.NONE).names();
     List<MemberRecord> replicas =
-        s.view().orElseThrow().members().values().stream().filter(m -> mayConfirm(s, m)).toList();
+        s.view().orElseThrow().members().values().stream()
+            .filter(m -> Replicas.mayConfirm(s, m))
+            .toList();
     return replicas.stream().anyMatch(m -> isPreferred(s, m))
         && replicas.stream()
                 .filter(m -> !isPreferred(s, m) && awaited.contains(m.name().value()))
                 .count()
             >= seen.standbys().orElse(SyncStandbys.NONE).count();
-  }
-
-  static boolean mayConfirm(Situation s, MemberRecord member) {
-    return !member.name().equals(s.self())
-        && !member.tags().nosync()
-        && !member.tags().nostream()
-        && !Upstream.cascades(member, s.view().orElseThrow());
   }
 
   /**
@@ -439,18 +400,9 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
             && !survey.running()
             && survey.asked().contains(member.name())
             && (answer == null || !answer.reachable());
-    return member.state() == RunState.RUNNING && member.role() == Role.REPLICA && !silent;
-  }
-
-  /**
-   * Returns the LSN against which lag is measured: that of the most advanced replica, or that of
-   * the primary if at most one replica streams.
-   */
-  private static long first(List<Candidate> all, Situation s) {
-    List<Long> confirmed =
-        all.stream().filter(Candidate::streams).map(Candidate::confirmed).toList();
-    return confirmed.size() > 1
-        ? Collections.max(confirmed)
-        : s.report().flatMap(ResourceReport::position).map(Position::offset).orElse(0L);
+    return s.member(member.name()).isPresent()
+        && member.state() == RunState.RUNNING
+        && member.role() == Role.REPLICA
+        && !silent;
   }
 }

@@ -309,7 +309,7 @@ public final class SyncPlanner {
             .reduce(LastStandby.lookDue(s, seen), MonoTime::earlier);
   }
 
-  /** {@return why no commit is acknowledged, if strict mode is on and no standby streams} */
+  /** {@return why no commit is acknowledged, if strict mode is on and too few standbys stream} */
   public static Optional<String> blocked(Situation s) {
     return confirmations(s)
         .filter(
@@ -321,8 +321,8 @@ public final class SyncPlanner {
         .filter(
             seen ->
                 awaited(seen).count() > 0
-                    && awaited(seen).names().stream()
-                        .noneMatch(name -> seen.confirmed().containsKey(name)))
+                    && those(awaited(seen).names(), seen.confirmed()::containsKey).size()
+                        < s.state().config().fewestConfirmations())
         // The message begins like Patroni's, because operators search for it.
         .map(
             seen ->
@@ -377,7 +377,9 @@ public final class SyncPlanner {
                 .map(member -> member.name().value())
                 .toList()),
         standbys.misplaced(),
-        config.strict() || LastStandby.isKept(s, listed.standbys(), seen, standbys),
+        LastStandby.isKept(s, listed.standbys(), seen, standbys)
+            ? 1
+            : s.state().config().fewestConfirmations(),
         // With too few standbys, a higher quorum would leave no member that could be elected after
         // a failed promotion.
         EpochPlanner.ranksAll(s, listed, standbys.active())
@@ -385,14 +387,15 @@ public final class SyncPlanner {
   }
 
   /**
-   * Whether the member is about to discard its data. A member without epochs only sets the tag
+   * Whether the member is about to discard its data. A member that runs Patroni only sets the tag
    * {@code nosync}, which does not distinguish a stop from a reinitialization.
    */
   static boolean leaves(MemberRecord member) {
     return member.state() == RunState.CREATING_REPLICA
-        || (member.epochs().isPresent()
-            ? member.signals().has(Signal.DISCARDING)
-            : member.tags().nosync());
+        || member.signals().has(Signal.DISCARDING)
+        || (member.epochs().isEmpty()
+            && member.tags().nosync()
+            && !member.signals().has(Signal.TEMPORARY_NOSYNC));
   }
 
   private static SortedSet<String> those(Collection<String> names, Predicate<String> wanted) {

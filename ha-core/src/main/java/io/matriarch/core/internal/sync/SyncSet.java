@@ -27,7 +27,8 @@ import java.util.stream.Stream;
  * @param streaming streaming replicas that are suitable as standbys
  * @param leaving members that are about to discard their data
  * @param misplaced members whose site does not allow them to confirm a commit alone
- * @param strict the setting and the listed standbys stay even if no standby could confirm a commit
+ * @param fewest how many confirmations each commit needs at least. Unless this is 0, the setting
+ *     and the listed standbys stay even if too few standbys could confirm a commit
  * @param ranked an election would order all listed and wanted members by the ranks of their
  *     timelines, not by timeline numbers
  */
@@ -41,7 +42,7 @@ record SyncSet(
     SortedSet<String> streaming,
     SortedSet<String> leaving,
     SortedSet<String> misplaced,
-    boolean strict,
+    int fewest,
     boolean ranked) {
 
   /** One write, either to the document or to the server's setting. */
@@ -102,7 +103,7 @@ record SyncSet(
     if (!ownDocument() || !holds()) {
       return Optional.of(provenUnder(inForce, inForce.names(), false).orElse(nobody()));
     }
-    if (strict && wanted.count() == 0) {
+    if (fewest > 0 && wanted.count() == 0) {
       return withoutReplicas();
     }
     if (voters().isEmpty() && awaitsFirstStream()) {
@@ -140,8 +141,8 @@ record SyncSet(
   }
 
   /**
-   * Plans strict mode without any replica. No commit is acknowledged while the replicas are away,
-   * so the listed standbys miss nothing and can stay listed.
+   * Plans strict mode without enough replicas. No commit is acknowledged while the replicas are
+   * away, so the listed standbys miss nothing and can stay listed.
    */
   private Optional<Write> withoutReplicas() {
     SortedSet<String> staying = without(voters(), leaving);
@@ -149,7 +150,8 @@ record SyncSet(
       return Optional.of(
           staying.size() > listed.quorum() ? document(listed.quorum(), staying) : nobody());
     }
-    if (inForce.count() > 0 && common(inForce.names(), misplaced).isEmpty()) {
+    boolean enough = inForce.count() >= Math.min(fewest, inForce.names().size() + 1);
+    if (enough && common(inForce.names(), misplaced).isEmpty()) {
       return Optional.empty();
     }
     // A standby in the wrong site stays listed, because it has the past commits. The setting stops
@@ -244,8 +246,12 @@ record SyncSet(
   }
 
   private SyncStandbys allOf(SortedSet<String> names) {
-    int count = strict ? Math.max(1, names.size()) : names.size();
-    return count == 0 ? SyncStandbys.NONE : new SyncStandbys(wanted.quorum(), count, names);
+    if (names.size() < fewest) {
+      return new SyncStandbys(wanted.quorum(), 1, SyncStandbys.NONE.names());
+    }
+    return names.isEmpty()
+        ? SyncStandbys.NONE
+        : new SyncStandbys(wanted.quorum(), names.size(), names);
   }
 
   private boolean ownDocument() {

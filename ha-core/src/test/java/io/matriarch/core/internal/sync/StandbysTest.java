@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StandbysTest {
   /**
    * The columns: sites, rule, count, silent replicas; the standbys in modes on and quorum. The
-   * replicas in a site in lower case may not lead.
+   * replicas in a site in lower case may not lead. Commits do not wait for any replica yet.
    */
   @ParameterizedTest
   @CsvSource({
@@ -38,7 +38,7 @@ class StandbysTest {
     "NNSS,  prefer_remote, 1, b,  c,   cd",
     "NNNS,  remote_only,   2, -,  d,   d",
     "NN-,   remote_only,   1, -,  -,   -",
-    "NNS,   remote_only,   1, c,  c,   c",
+    "NNS,   remote_only,   1, c,  -,   -",
     "NSNN,  prefer_local,  1, -,  c,   cd",
     "NSSN,  prefer_local,  2, -,  bd,  bd",
     "NS-N,  local_only,    2, -,  d,   d",
@@ -53,7 +53,7 @@ class StandbysTest {
     "NNs,   prefer_remote, 1, b,  c,   c",
     "NNs,   prefer_remote, 1, c,  b,   b",
     "NNs,   remote_only,   1, -,  bc,  bc",
-    "NNs,   remote_only,   1, c,  bc,  bc",
+    "NNs,   remote_only,   1, c,  -,   -",
     "NNs,   balanced,      1, -,  bc,  bc",
     "NnS,   prefer_local,  1, -,  b,   b",
   })
@@ -92,7 +92,10 @@ class StandbysTest {
     MonoTime at = new MonoTime(0).plus(Duration.ofSeconds(second));
     TreeMap<String, Long> offsets = new TreeMap<>(Map.of("b", confirmed));
     return before.seen(
-        new Confirmations(Optional.empty(), offsets, offsets, prompt, true), new Lsn(100), at, at);
+        new Confirmations(Optional.empty(), offsets, offsets, new TreeMap<>(), prompt, true),
+        new Lsn(100),
+        at,
+        at);
   }
 
   @Test

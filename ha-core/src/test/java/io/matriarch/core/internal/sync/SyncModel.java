@@ -434,7 +434,7 @@ final class SyncModel {
         SETS.get(question.streaming()),
         SETS.get(leaving),
         SETS.get(misplaced),
-        strict,
+        strict ? 1 : 0,
         ranked);
   }
 

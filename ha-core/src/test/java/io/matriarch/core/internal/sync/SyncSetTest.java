@@ -153,7 +153,7 @@ class SyncSetTest {
             names("b"),
             names("-"),
             names("-"),
-            true,
+            1,
             false);
     assertThat(set.next().map(SyncSetTest::text)).contains("list 0 -");
   }
@@ -180,7 +180,33 @@ class SyncSetTest {
             none,
             none,
             names("b"),
-            true,
+            1,
+            true);
+    assertThat(set.next().map(SyncSetTest::text).orElse("none")).isEqualTo(expected);
+  }
+
+  /** Two confirmations are required, and too few replicas stream. */
+  @ParameterizedTest
+  @CsvSource({
+    "1 bcd, any 2 bcd, none",
+    "0 b,   any 1 -,   none",
+    "2 bcd, any 1 bcd, wait 3 bcd",
+    "0 b,   any 1 b,   wait 1 -",
+  })
+  void theSettingNeverAsksForLessThanTheMajority(String document, String setting, String expected) {
+    SortedSet<String> none = names("-");
+    SyncSet set =
+        new SyncSet(
+            "a",
+            document(document),
+            setting(setting),
+            setting("any 0 -"),
+            none,
+            none,
+            none,
+            none,
+            none,
+            2,
             true);
     assertThat(set.next().map(SyncSetTest::text).orElse("none")).isEqualTo(expected);
   }
@@ -203,7 +229,7 @@ class SyncSetTest {
         SyncStandbys.names(streaming),
         names("-"),
         names("-"),
-        false,
+        0,
         ranked);
   }
 
@@ -218,7 +244,7 @@ class SyncSetTest {
         set.streaming(),
         set.leaving(),
         set.misplaced(),
-        set.strict(),
+        set.fewest(),
         set.ranked());
   }
 

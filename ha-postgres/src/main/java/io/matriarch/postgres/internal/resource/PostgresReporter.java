@@ -437,7 +437,7 @@ final class PostgresReporter {
         attributes.put("latest_end_lsn", status.latestEndLsn().bytes());
       }
     }
-    // Outside strict mode, the leader drops a missing standby as soon as a commit waits for it.
+    // Outside strict mode, the leader drops a missing standby only if a commit waits for it.
     SynchronousReplication wanted = instance.settings().synchronous();
     boolean lasting = wanted.strict() || wanted.mode() == SynchronousReplication.Mode.OFF;
     if (status.commitsBlocked() && (lasting || status.waiting())) {

@@ -111,6 +111,7 @@ final class WaitsInForce {
                 standbys,
                 status.confirmed(),
                 status.reached(),
+                status.catchingUp(),
                 status.confirmsPromptly(),
                 needed)));
   }

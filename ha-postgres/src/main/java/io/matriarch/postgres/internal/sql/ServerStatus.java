@@ -155,6 +155,15 @@ public record ServerStatus(
     return reached;
   }
 
+  /** What each replica has confirmed that is connected, but has not begun to stream yet. */
+  public SortedMap<String, Long> catchingUp() {
+    SortedMap<String, Long> offsets = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    senders.stream()
+        .filter(sender -> "catchup".equals(sender.get("state")) && sender.containsKey(CONFIRMED))
+        .forEach(sender -> offsets.merge(member(sender), confirmed(sender), Math::max));
+    return offsets;
+  }
+
   /** With {@code remote_apply} a replica reports its replay at once only if a commit waits. */
   public boolean confirmsPromptly() {
     return senders.stream().noneMatch(sender -> Boolean.TRUE.equals(sender.get(UNASKED)));

@@ -83,7 +83,8 @@ final class MemberCommand implements Command {
 
   private static Tags tags(Words words) {
     Map<String, Object> tags = new LinkedHashMap<>();
-    for (String flag : List.of("nofailover", "nosync", "clonefrom", "discarding")) {
+    for (String flag :
+        List.of("nofailover", "nosync", "clonefrom", "discarding", "temporary_nosync")) {
       if (words.has(flag)) {
         tags.put(flag, true);
       }

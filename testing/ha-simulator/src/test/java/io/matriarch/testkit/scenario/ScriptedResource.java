@@ -28,6 +28,7 @@ final class ScriptedResource {
   Epochs epochs = Epochs.NONE;
   boolean silent;
   private boolean commitsWait = true;
+  private final SortedMap<String, Long> catchingUp = new TreeMap<>();
   Duration lookTakes = Stage.LATENCY;
   Optional<Divergence> comparison = Optional.of(Divergence.IN_LINE);
   Optional<TaskEffect.Start> task = Optional.empty();
@@ -41,12 +42,19 @@ final class ScriptedResource {
     waitFor(Optional.of(new SyncStandbys(false, 1, new TreeSet<>(Set.of(words.get(1))))));
   }
 
-  /** {@code replicas b:0/5000000 c:0/5000000}: what those that stream have confirmed. */
+  /**
+   * {@code replicas b:0/5000000 c:0/5000000}: what those that stream have confirmed. A replica with
+   * the suffix {@code :catchup} is connected, but does not stream yet. {@code replicas none}.
+   */
   void replicas(Words words) {
     SortedMap<String, Long> confirmed = new TreeMap<>();
+    catchingUp.clear();
     for (String word : words.from(1).split(" ")) {
       String[] replica = word.split(":");
-      confirmed.put(replica[0], Lsn.parse(replica[1]).bytes());
+      if (!word.equals("none")) {
+        (replica.length > 2 ? catchingUp : confirmed)
+            .put(replica[0], Lsn.parse(replica[1]).bytes());
+      }
     }
     confirmations =
         Optional.of(reported(confirmations.flatMap(Confirmations::standbys), confirmed));
@@ -60,6 +68,6 @@ final class ScriptedResource {
 
   private Confirmations reported(
       Optional<SyncStandbys> standbys, SortedMap<String, Long> confirmed) {
-    return new Confirmations(standbys, confirmed, confirmed, true, commitsWait);
+    return new Confirmations(standbys, confirmed, confirmed, catchingUp, true, commitsWait);
   }
 }

@@ -29,6 +29,7 @@ public enum Invariant {
   S25,
   S26,
   S27,
+  S28("under the majority rule"),
   L1,
   L2("without a leader"),
   L3("in which commits stall"),

@@ -35,14 +35,7 @@ public final class ProofChecker implements Checker {
   /** For each node, the replicas that its last report showed behind. */
   private final Map<Integer, Map<String, Behind>> behind = new HashMap<>();
 
-  private record Behind(
-      long offset, MonoTime since, MonoTime neverCaughtUpSince, long firstOffset) {
-    /** Whether it has been watched for a second, and would need more than 4 s at that speed. */
-    boolean isTooSlowFor(long backlog, MonoTime now) {
-      long millis = now.since(neverCaughtUpSince).toMillis();
-      return millis >= 1000 && backlog > (offset - firstOffset) * 4000.0 / millis;
-    }
-  }
+  private record Behind(long offset, MonoTime since) {}
 
   private final Findings findings;
   private final ClusterFacts facts;
@@ -126,13 +119,8 @@ public final class ProofChecker implements Checker {
             (name, offset) -> {
               Behind old = before.get(name);
               if (offset < report.position().get().offset()) {
-                MonoTime first = old == null ? now : old.neverCaughtUpSince();
-                long firstOffset = old == null ? offset : old.firstOffset();
                 next.put(
-                    name,
-                    old != null && old.offset() == offset
-                        ? old
-                        : new Behind(offset, now, first, firstOffset));
+                    name, old != null && old.offset() == offset ? old : new Behind(offset, now));
               }
             });
     behind.put(node.index(), next);
@@ -141,25 +129,6 @@ public final class ProofChecker implements Checker {
   private boolean isSilent(SimNode leader, NodeName replica, MonoTime now) {
     Behind seen = behind.getOrDefault(leader.index(), Map.of()).get(replica.value());
     return seen != null && now.hasReached(seen.since().plus(SILENT_AFTER));
-  }
-
-  /** The replica lacks more than a failover may lose, and is slow or has been behind for long. */
-  private boolean isFarBehind(SimNode leader, NodeName replica, Step step) {
-    Behind seen = behind.getOrDefault(leader.index(), Map.of()).get(replica.value());
-    long mostLag = step.next().config().failover().maximumLag();
-    MonoTime now = step.next().now();
-    return seen != null
-        && step.next()
-            .resource()
-            .report()
-            .flatMap(ResourceReport::position)
-            .map(primary -> primary.offset() - seen.offset())
-            .filter(backlog -> backlog > mostLag)
-            .filter(
-                backlog ->
-                    seen.isTooSlowFor(backlog, now)
-                        || now.hasReached(seen.neverCaughtUpSince().plus(SILENT_AFTER)))
-            .isPresent();
   }
 
   private static boolean isRead(Sync sync, Step step) {
@@ -198,8 +167,7 @@ public final class ProofChecker implements Checker {
                     .filter(
                         name ->
                             step.next().config().synchronous().strict()
-                                || !(isSilent(leader, name, step.next().now())
-                                    || isFarBehind(leader, name, step)))
+                                || !isSilent(leader, name, step.next().now()))
                     .anyMatch(name -> seen.confirmed().containsKey(name.value())));
   }
 }

@@ -5,7 +5,8 @@ import io.matriarch.testkit.sim.postgres.Wal;
 
 /**
  * S14: in strict mode a leader acknowledges no commit that is on its own disk alone. The promise
- * begins when a leader's commits first wait, and ends with the mode.
+ * begins when a leader's commits first wait, and ends with the mode. S28 judges whether a leader
+ * may end the mode under the majority rule.
  */
 public final class StrictChecker implements Checker {
   private final Findings findings;
@@ -30,10 +31,10 @@ public final class StrictChecker implements Checker {
   @Override
   public void secondPassed() {
     inForce =
-        inForce
-            || (strict()
-                && facts.nodes().stream().anyMatch(this::waits)
-                && facts.synchronousForAllReaders());
+        strict()
+            && (inForce
+                || (facts.nodes().stream().anyMatch(this::waits)
+                    && facts.synchronousForAllReaders()));
     if (strict()) {
       findings.second(Invariant.S14, inForce);
     }
@@ -51,6 +52,7 @@ public final class StrictChecker implements Checker {
   @Override
   public void acknowledged(SimNode node, Wal commit) {
     if (inForce
+        && strict()
         && SyncChecker.leads(node, facts)
         && facts.nodes().stream().filter(each -> SyncChecker.has(each, commit)).count() < 2) {
       findings.violated(

@@ -1,5 +1,7 @@
 package io.matriarch.testkit.sim.fault;
 
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 
 /** When commits wait for replicas in a simulated cluster. */
@@ -10,7 +12,12 @@ public enum Replication {
   SYNC_STRICT("true", true, 1),
   QUORUM("\"quorum\"", false, 1),
   QUORUM_TWO("\"quorum\"", false, 2),
-  QUORUM_STRICT("\"quorum\"", true, 1);
+  QUORUM_STRICT("\"quorum\"", true, 1),
+  /** The default of a new cluster, in which the leader sets strict mode and the count. */
+  MAJORITY("\"quorum\"", false, 1);
+
+  /** Those in which the operator has set all keys. */
+  static final List<Replication> EXPLICIT = List.copyOf(EnumSet.range(ASYNC, QUORUM_STRICT));
 
   private final String mode;
   private final boolean strict;
@@ -34,14 +41,17 @@ public enum Replication {
 
   /** Of the dynamic configuration. */
   Map<String, Object> keys() {
-    return this == ASYNC
-        ? Map.of()
-        : Map.of(
-            "synchronous_mode",
-            mode,
-            "synchronous_mode_strict",
-            strict,
-            "synchronous_node_count",
-            count);
+    return switch (this) {
+      case ASYNC -> Map.of();
+      case MAJORITY -> Map.of("synchronous_mode", mode, "synchronous_majority", true);
+      default ->
+          Map.of(
+              "synchronous_mode",
+              mode,
+              "synchronous_mode_strict",
+              strict,
+              "synchronous_node_count",
+              count);
+    };
   }
 }

@@ -78,6 +78,7 @@ public record Swarm(
   private static final double BESIDE_FAST_FAILOVER = 0.4;
 
   private static final double WITH_SITES = 0.25;
+  private static final double WITH_MAJORITY = 0.2;
 
   /** One without sites. */
   public Swarm(
@@ -138,9 +139,11 @@ public record Swarm(
     if (Dice.of(seed, "swarm", "sites").chance(WITH_SITES)) {
       return drawn.losingSites(seed);
     }
-    return Dice.of(seed, "swarm", "short").chance(SHORT)
-        ? OperationsPlanner.shortRun(seed, drawn)
-        : OperationsPlanner.longRun(seed, drawn);
+    return BacklogPlanner.add(
+        seed,
+        Dice.of(seed, "swarm", "short").chance(SHORT)
+            ? OperationsPlanner.shortRun(seed, drawn)
+            : OperationsPlanner.longRun(seed, drawn));
   }
 
   /** The short run that the seed could draw, without fast failover. */
@@ -259,14 +262,15 @@ public record Swarm(
   }
 
   private static Replication replication(long seed, boolean episodes) {
+    if (Dice.of(seed, "swarm", "majority").chance(WITH_MAJORITY)) {
+      return Replication.MAJORITY;
+    }
     Dice dice = Dice.of(seed, "swarm", "replication");
     if (episodes && dice.chance(0.4)) {
       return dice.pick(
           List.of(Replication.QUORUM, Replication.QUORUM_TWO, Replication.QUORUM_STRICT));
     }
-    return dice.chance(episodes ? 0.1 : 0.5)
-        ? Replication.ASYNC
-        : dice.pick(List.of(Replication.values()));
+    return dice.chance(episodes ? 0.1 : 0.5) ? Replication.ASYNC : dice.pick(Replication.EXPLICIT);
   }
 
   /** Of another size. */

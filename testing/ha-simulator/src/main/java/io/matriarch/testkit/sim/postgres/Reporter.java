@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /** What an agent finds when it looks at a server. */
 public final class Reporter {
@@ -72,6 +73,7 @@ public final class Reporter {
               server.standbys(),
               server.confirmed(),
               server.confirmed(),
+              new TreeMap<>(),
               true,
               server.hasWaitingCommits()));
     }

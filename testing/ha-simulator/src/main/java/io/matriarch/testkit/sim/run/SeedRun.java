@@ -17,6 +17,7 @@ import io.matriarch.testkit.sim.check.Invariant;
 import io.matriarch.testkit.sim.check.LeaseChecker;
 import io.matriarch.testkit.sim.check.LivenessChecker;
 import io.matriarch.testkit.sim.check.LossChecker;
+import io.matriarch.testkit.sim.check.MajorityChecker;
 import io.matriarch.testkit.sim.check.PauseChecker;
 import io.matriarch.testkit.sim.check.PeerLeaseChecker;
 import io.matriarch.testkit.sim.check.PermitChecker;
@@ -121,6 +122,7 @@ public final class SeedRun {
             new ProofChecker(findings, facts, commits),
             new ReplicaDataChecker(findings, cluster.nodes()),
             new StrictChecker(findings, facts),
+            new MajorityChecker(findings, facts),
             succession,
             sites,
             new RollingChecker(findings, facts, unrest),

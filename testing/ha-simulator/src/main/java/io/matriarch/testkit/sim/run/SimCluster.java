@@ -4,6 +4,7 @@ import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import io.matriarch.core.internal.shared.upgrade.UpgradeRun;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.ClusterId;
@@ -313,12 +314,31 @@ public final class SimCluster implements FaultTargets {
     configured.compute(Run.KEY, (any, old) -> rolling.json().orElse(null));
     UpgradeRun.stored(store.image().view(MonoTime.MIN, "", store.flavour()))
         .ifPresent(run -> configured.put(UpgradeRun.KEY, Json.compact(run.encode())));
+    Map<String, Object> next = withLeadersKeys();
     store.operate(
         keys -> {
-          keys.write(StoreKeys.CONFIG, swarm.clusterConfig(configured));
+          keys.write(StoreKeys.CONFIG, swarm.clusterConfig(next));
           return true;
         });
     checkers.forEach(Checker::configured);
+  }
+
+  /** An operator's edit keeps what the leader has stored for the majority rule. */
+  private Map<String, Object> withLeadersKeys() {
+    Map<String, Object> stored =
+        store
+            .image()
+            .document(StoreKeys.CONFIG)
+            .flatMap(document -> Json.object(document.value()))
+            .orElse(Map.of());
+    Map<String, Object> all = new TreeMap<>(configured);
+    Json.asObject(stored.get(MajorityKeys.STATE))
+        .ifPresent(
+            state -> {
+              all.put(MajorityKeys.STATE, Json.compact(state));
+              Json.asObject(state.get("applied")).orElseThrow().forEach(all::putIfAbsent);
+            });
+    return all;
   }
 
   @Override
