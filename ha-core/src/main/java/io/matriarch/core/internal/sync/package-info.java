@@ -14,7 +14,8 @@
  * commits wait for all of them.
  *
  * <ul>
- *   <li>{@code Standbys} chooses the replicas that the leader wants.
+ *   <li>{@code Standbys} chooses the replicas that the leader wants, from the {@code Replicas} that
+ *       it knows. {@code LastStandby} decides when commits may stop waiting.
  *   <li>{@code SyncSet} finds the next safe write towards that choice. {@code SyncSetTest} checks
  *       every state of the planner and the votes in clusters of up to four nodes.
  *   <li>{@code EpochPlanner} adds the epoch, the adopted timelines and the copy IDs to each

@@ -147,7 +147,7 @@ public final class AlarmsMain {
           cluster.awaitReady();
         }
       }
-      cluster.switchOver(primary, cluster.awaitReplica("/sync"));
+      cluster.switchOver(primary, cluster.awaitStandby());
       Wait.pause(AFTERMATH);
     }
     primary = cluster.awaitReady();
@@ -160,7 +160,7 @@ public final class AlarmsMain {
   private void trial(Row row, NodeSpec primary, List<Connection> clients)
       throws IOException, InterruptedException, SQLException {
     List<String> before = cluster.sql(primary, INCARNATION);
-    NodeSpec standby = cluster.awaitReplica("/sync");
+    NodeSpec standby = cluster.awaitStandby();
     Path checks = work.resolve(word(row) + "-checks.log");
     String api = kind == Cluster.INIT ? "--cacert node1/keys/ca.crt https://" : "http://";
     cluster.client(HEALTH_CHECKS.formatted(api + primary.rest(), checks.getFileName()));

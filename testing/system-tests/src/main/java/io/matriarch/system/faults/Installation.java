@@ -559,7 +559,7 @@ final class Installation {
   /** The same, until there is a synchronous standby and fast failover is in force. */
   NodeSpec awaitReady() throws InterruptedException, SQLException {
     NodeSpec primary = awaitStreaming();
-    awaitReplica("/sync");
+    awaitStandby();
     if (ours) {
       Wait.until(
           "fast failover on " + primary.name(),
@@ -570,15 +570,22 @@ final class Installation {
     return primary;
   }
 
-  /** Waits for a replica that answers this health check with 200. */
-  NodeSpec awaitReplica(String path) throws InterruptedException {
+  /** Waits for a synchronous standby, in either mode. */
+  NodeSpec awaitStandby() throws InterruptedException {
+    return awaitReplica("/sync", "/quorum");
+  }
+
+  /** Waits for a replica that answers one of these health checks with 200. */
+  NodeSpec awaitReplica(String... paths) throws InterruptedException {
     List<NodeSpec> found = new ArrayList<>();
     until(
-        "a replica for " + path,
+        "a replica for " + String.join(" or ", paths),
         () -> {
           for (NodeSpec node : nodes) {
-            if (rests.get(node).isOk(path)) {
-              return found.add(node);
+            for (String path : paths) {
+              if (rests.get(node).isOk(path)) {
+                return found.add(node);
+              }
             }
           }
           return false;

@@ -239,7 +239,7 @@ public final class LoadMain {
       say("%s: on %s, with %s MB of WAL".formatted(row, victim.name(), wal));
       long begun = System.nanoTime();
       String fault = dies ? "machine" : planned ? "switchover" : "crash";
-      strike(throughPool ? "silence" : fault, victim, "/sync", STEADY);
+      strike(throughPool ? "silence" : fault, victim, STEADY);
       if (!dies) {
         cluster.slowArchive(false);
         cluster.awaitStreaming();
@@ -273,7 +273,7 @@ public final class LoadMain {
     cluster.powerOn();
     if (options.ours() && row.endsWith("crash") && !row.equals("first-crash")) {
       // A primary that a failover has just made would recover in place.
-      cluster.switchOver(cluster.awaitStreaming(), cluster.awaitReplica("/sync"));
+      cluster.switchOver(cluster.awaitStreaming(), cluster.awaitStandby());
     }
     NodeSpec primary = cluster.awaitStreaming();
     if (!options.ours()) {
@@ -314,11 +314,11 @@ public final class LoadMain {
   }
 
   /** Blocks until a new session has written. It asks no server, which would prolong the gap. */
-  private void strike(String fault, NodeSpec primary, String candidate, int writes)
+  private void strike(String fault, NodeSpec primary, int writes)
       throws IOException, InterruptedException {
     int before = sessions();
     switch (fault) {
-      case "switchover" -> cluster.switchOver(primary, cluster.awaitReplica(candidate));
+      case "switchover" -> cluster.switchOver(primary, cluster.awaitStandby());
       case "machine" -> cluster.powerOff(primary);
       case "silence" -> cluster.powerOffSilently(primary);
       default -> cluster.killPostmaster(primary);
@@ -337,10 +337,9 @@ public final class LoadMain {
             "crash", options.number("--crashes"));
     int rounds = wanted.values().stream().reduce(0, Math::max);
     for (long round = 1; round <= rounds; round++) {
-      String candidate = round % 5 < 3 ? "/sync" : "/async";
       for (String fault : List.of("switchover", "crash", "machine")) {
         if (round * wanted.get(fault) % rounds < wanted.get(fault)) {
-          attempt(fault, () -> move(fault, candidate));
+          attempt(fault, () -> move(fault));
         }
       }
     }
@@ -369,14 +368,13 @@ public final class LoadMain {
     }
   }
 
-  private boolean move(String fault, String candidate)
-      throws IOException, InterruptedException, SQLException {
+  private boolean move(String fault) throws IOException, InterruptedException, SQLException {
     cluster.powerOn();
     NodeSpec primary = fault.equals("switchover") ? cluster.awaitStreaming() : cluster.awaitReady();
-    cluster.awaitReplica("/sync");
+    cluster.awaitStandby();
     awaitWrites(5);
     long begun = System.nanoTime();
-    strike(fault, primary, candidate, 5);
+    strike(fault, primary, 5);
     say(
         "%s of %s: no write for %.2f s"
             .formatted(fault, primary.name(), gapsSince(begun).longest()));

@@ -44,7 +44,7 @@ public final class OutageMain {
 
   private static final String STANDBY =
       "SELECT application_name FROM pg_stat_replication"
-          + " WHERE state = 'streaming' AND sync_state = 'sync'";
+          + " WHERE state = 'streaming' AND sync_state IN ('sync', 'quorum')";
 
   /** A primary, and a member that has all of its commits. */
   private record Pair(NodeSpec primary, NodeSpec standby) {}
@@ -186,7 +186,7 @@ public final class OutageMain {
         "a synchronous standby",
         Installation.LONGEST,
         () -> {
-          NodeSpec standby = cluster.awaitReplica("/sync");
+          NodeSpec standby = cluster.awaitStandby();
           NodeSpec primary = cluster.primary();
           return cluster.sql(primary, STANDBY).contains(standby.name())
               && found.add(new Pair(primary, standby));
