@@ -224,6 +224,7 @@ part_chart_operations() {
   ensure_built "$logs/build.log"
   try_chart trial_of_backups
   try_chart trial_of_operations
+  try_chart trial_of_scaling
   try_chart trial_of_changes
   proxy_period=1ms try_chart trial_of_hand_overs
 }

@@ -44,15 +44,16 @@ application:
   jdbcSocketTimeout: null
 
 synchronous:
-  # true: commits wait for a standby, so a failover loses no acknowledged commit.
+  # auto: a new cluster gets the majority rule, and an existing cluster keeps its mode. Under that rule, a commit waits
+  #   for a majority of three or more pods. A new cluster with quorum or strict gets that mode instead of the rule.
+  # true: commits wait for a standby while one is available, so a failover loses no commit that a standby has confirmed.
   # false: replication is asynchronous, and a failover can lose the last commits.
-  # auto: a new cluster is synchronous, and an existing cluster keeps its mode.
   enabled: auto
   # A commit waits for any nodeCount of the standbys, instead of specific ones. Implies synchronous replication.
   quorum: false
   # Commits keep waiting when no standby is available. Implies synchronous replication.
   strict: false
-  # The number of standbys that must confirm a commit.
+  # The number of standbys that must confirm a commit. A number above 1 replaces the one that the majority rule derives.
   nodeCount: 1
 
 # Fast failover replaces the primary of a dead node within a few seconds, instead of after the ttl.

@@ -17,10 +17,12 @@ def is_on: tostring | test("^(true|on|yes|1|quorum)$"; "i");
       elif $applied != null and ($applied | timing) == timing then .
       else . + ($defaults | timing) end
     # A synchronous mode that came from the chart is applied again, so that a later synchronous.enabled=false removes it.
-    # The chart does not touch a mode that an operator has enabled with edit-config.
+    # The chart does not touch a mode that an operator has enabled with edit-config. Under the majority rule, the
+    # cluster keeps the kind of synchronous mode that it has.
+    | (if $stored.synchronous_majority | is_on then $stored.synchronous_mode else true end) as $mode
     | if $defaults.synchronous_mode and ($stored.synchronous_mode | is_on)
-        and (if $applied == null then $stored.synchronous_mode == true else $applied.synchronous_mode != null end)
-      then .synchronous_mode = true else . end
+        and (if $applied == null then $stored.synchronous_mode == $mode else $applied.synchronous_mode != null end)
+      then .synchronous_mode = $mode else . end
     # A limit below the 4GB of chart 0.2.0 could invalidate a slot that lags.
     | if $defaults.postgresql.parameters.max_slot_wal_keep_size and ($applied // $stored).postgresql.parameters.max_slot_wal_keep_size == "4GB"
       then .postgresql.parameters.max_slot_wal_keep_size = "4GB" else . end

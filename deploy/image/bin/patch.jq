@@ -21,10 +21,14 @@ def standbys_needed:
 .[0] as $stored
 | (env.DYNAMIC_CONFIGURATION | fromjson | without_empty_keys) as $new
 | (.[1] // {} | without_empty_keys | removed($stored; $new; false)) * $new
+| ($stored.majority.applied // {} | with_entries(select(.value == $stored[.key]) | .value = null)) as $of_leader
 # Fast failover ends with synchronous mode unless the chart sets it, since a needless failover would then lose commits.
-# The choice of standbys that the chart gave the new cluster ends with it too.
+# The choice of standbys that the chart gave the new cluster ends with it too, and so does the majority rule.
 | if has("synchronous_mode") and .synchronous_mode == null
-  then {fast_failover: null} + if $stored.synchronous_cross_site == "prefer_remote" then {synchronous_cross_site: null} else {} end + . else . end
+  then {fast_failover: null} + if $stored.synchronous_cross_site == "prefer_remote" then {synchronous_cross_site: null} else {} end
+    + if $stored.synchronous_majority then {synchronous_majority: null, majority: null} + $of_leader else {} end + .
+  # If the chart sets the same value as the leader, the leader must no longer take it for its own and lower it.
+  else reduce ($of_leader | keys[] | select($new[.] == $stored[.])) as $key (.; .majority.applied[$key] = null) end
 # Strict mode would hold all commits until the new pods have their copies.
 | if $pods != "ready" and ($stored * . | standbys_needed) > ($stored | standbys_needed)
   then del(.synchronous_mode, .synchronous_mode_strict, .synchronous_node_count) else . end

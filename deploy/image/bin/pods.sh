@@ -51,6 +51,14 @@ pods() {
 # passes ADDRESS HEALTH-CHECK
 passes() { [ "$1" != - ] && agent "$1" "$2" -m 10 >/dev/null 2>&1; }
 
+# majority_patch STATEFULSET COUNT: reads the dynamic configuration, and prints the patch with which the majority rule
+# counts only the first COUNT pods, if a patch is needed. A pod that has returned after its removal may count again.
+majority_patch() {
+  jq -c --arg name "$1" --argjson count "$2" '.majority.members // {}
+    | with_entries((.key | ltrimstr($name + "-") | try (tonumber < $count)) as $stays | select(.value != $stays) | .value = if $stays then null else false end)
+    | select(length > 0) | {majority: {members: .}}'
+}
+
 # await_candidate NAME ADDRESS CANDIDATE: while a member of the failsafe topology is silent, as after scaling down, an
 # agent does not take over in its first ttl. That time passes here, where the leader still takes writes.
 await_candidate() {

@@ -19,10 +19,10 @@ passwords() { kubectl get secret "$trial_release" "$trial_release-app" -o 'jsonp
 # The second node is cordoned afterwards, so that all clients run on the first one.
 install_on_two_nodes() {
   local before
-  install_release --set application.database=shop && replication_settings_are 'true true 10' && before=$(passwords) &&
+  install_release --set application.database=shop && replication_settings_are 'quorum true 10' && before=$(passwords) &&
     kubectl cordon node2 >/dev/null && start_writer && enable_pgbouncer &&
-    replication_settings_are 'true true 10' && expect "the passwords after an upgrade" "$before" "$(passwords)" &&
-    await 120 "$trial_pods healthy pods" is_healthy
+    replication_settings_are 'quorum true 10' && expect "the passwords after an upgrade" "$before" "$(passwords)" &&
+    await 120 "$trial_pods healthy pods" is_healthy && await_rule '5 true 2'
 }
 
 # The local Kubernetes has no DNS, so hostAliases resolves the names in the Secret. /tmp/KEY lists the acknowledged commits.
@@ -234,7 +234,7 @@ reinstall_without_volumes() {
     install_names_the_store --wait && install_names_the_store --set persistence.enabled=false &&
     kubectl get configmap "$trial_release-config" >/dev/null && uninstall_release || return 1
   # shellcheck disable=SC2086 # the command has several words
-  kubectl $removal >/dev/null && install_release --set synchronous.enabled=false && replication_settings_are 'null null 10'
+  kubectl $removal >/dev/null && install_release --set synchronous.enabled=false && replication_settings_are 'false null 10'
 }
 
 # Only the loss of power, for its timings.
@@ -251,7 +251,7 @@ trial_of_power_loss() {
 trial_of_node_loss() {
   trial_values=$trial_common_values
   trial_step "a second node joins" add_second_node "$trial_dir" "$trial_image" &&
-    trial_step "the default install is synchronous with fast failover, and an upgrade keeps that" install_on_two_nodes &&
+    trial_step "the default install has the majority rule and fast failover, and an upgrade keeps that" install_on_two_nodes &&
     trial_step "an application writes with each connection string of its Secret" start_application &&
     trial_step "check reports a primary that its service does not reach" check_reports_an_empty_service &&
     trial_step "the primary moves to the second node" move_primary_to_second_node &&

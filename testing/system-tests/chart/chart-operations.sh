@@ -142,11 +142,42 @@ trial_of_operations() {
     trial_of_moving_in
 }
 
+rule_is() {
+  expect "members that count, strict mode and confirmations" "$1" "$(primary=$trial_release-0 from_agent config \
+    '"\([.majority.members[]? | select(.)] | length) \(.synchronous_mode_strict) \(.synchronous_node_count)"')"
+}
+
+# await_rule WANTED: the number of members that count, synchronous_mode_strict and synchronous_node_count.
+await_rule() { await 60 "the majority rule" rule_is "$1" || rule_is "$1"; }
+
+# No job runs after this, so the pods themselves must tell the leader.
+scale_by_hand() { trial_pods=$1 && kubectl scale statefulset "$trial_release" "--replicas=$1" >/dev/null; }
+
+# The strict mode of five pods would leave the job no replica that it may replace.
+scale_down_and_replace_pods() {
+  await 120 "a switchover" switch_over_to "$trial_release-4" && trial_pods=2 &&
+    upgrade_release --set replicaCount=2 --set-string podAnnotations.scaled=yes && await_rule '0 null null'
+}
+
+stop_and_start_all_pods() { scale_by_hand 0 && await 300 "the end of the pods" has_no_pods && scale_by_hand 3; }
+
+trial_of_scaling() {
+  trial_pods=3 trial_values=$trial_common_values
+  trial_step "helm install with the default mode" install_and_write && trial_step "three pods count" await_rule '3 true null' &&
+    under_writes "scaling to 5" scale_to 5 && trial_step "five pods count" await_rule '5 true 2' &&
+    under_writes "scaling to 2 removes the primary, with new pods" scale_down_and_replace_pods &&
+    under_writes "scaling to 3" scale_to 3 && trial_step "three pods count again" await_rule '3 true null' &&
+    under_writes "scaling to 0 and back" stop_and_start_all_pods && trial_step "three pods still count" rule_is '3 true null' &&
+    trial_synchronous='' under_writes "kubectl scales to 1" scale_by_hand 1 && writes_hardly_stopped 15 &&
+    trial_step "a single pod commits alone" rule_is '0 null null'
+}
+
 # Stores the dynamic configuration that chart 0.2.0 stored by default.
 install_former_defaults() {
   install_and_write --set application.database=shop,synchronous.enabled=false \
     --set dynamicConfiguration.ttl=20,dynamicConfiguration.loop_wait=5,dynamicConfiguration.retry_timeout=7 \
-    --set dynamicConfiguration.postgresql.parameters.max_slot_wal_keep_size=4GB && replication_settings_are 'null null 20'
+    --set dynamicConfiguration.postgresql.parameters.max_slot_wal_keep_size=4GB &&
+    ctl edit-config --force -q -s synchronous_mode=null && await 30 "no mode" replication_settings_are 'null null 20'
 }
 
 # Without --reuse-values, so that the defaults of today's chart apply.

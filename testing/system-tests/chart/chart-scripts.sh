@@ -90,6 +90,28 @@ job_gives_defaults_only_to_new_clusters() {
     SYNCHRONOUS=false NEW_CLUSTER_DEFAULTS="{$short}" job_does "{$long}" 0 && job_said 'the cluster stays synchronous'
 }
 
+# under_the_rule MEMBERS: stores the configuration of a cluster whose leader has enabled strict mode.
+under_the_rule() {
+  say '{"synchronous_mode": "quorum", "synchronous_majority": true, "synchronous_mode_strict": true,
+    "majority": {"applied": {"synchronous_mode_strict": true}, "members": {'"$1"'}}}' >stored
+}
+
+job_leaves_the_majority_rule_to_the_leader() {
+  local three='"db-0": true, "db-1": true, "db-2": true' strict='"synchronous_mode":"quorum","synchronous_mode_strict":true'
+  local -x NEW_CLUSTER_DEFAULTS='{"synchronous_mode": true}'
+  : >review && : >applied && under_the_rule "$three" && job_does '{}' 0 && job_does '{}' 0 &&
+    NEW_CLUSTER_DEFAULTS='{}' job_does '{}' 0 \
+      'patch {"fast_failover":null,"majority":null,"synchronous_majority":null,"synchronous_mode":null,"synchronous_mode_strict":null}' || return 1
+  # An operator has adopted the rule in a release that was created without it.
+  say '{"synchronous_mode": true}' >applied && under_the_rule "$three" && job_does '{}' 0 &&
+    NEW_CLUSTER_DEFAULTS='{}' job_does "{$strict}" 0 'patch {"majority":{"applied":{"synchronous_mode_strict":null}},'"$strict}"
+}
+
+job_removes_members_after_a_scale_down() {
+  say '{}' >applied && under_the_rule '"db-0": true, "db-1": true, "db-2": false, "db-3": true, "db-4": false, "db-10": true, "other-5": true' &&
+    job_does '{}' 0 'patch {"majority":{"members":{"db-10":false,"db-2":null,"db-3":false}}}' && job_does '{}' 0
+}
+
 job_keeps_the_former_wal_limit() {
   local former='{"postgresql":{"parameters":{"max_slot_wal_keep_size":"4GB"}}}'
   local derived=${former/4GB/2048MB}
@@ -198,5 +220,6 @@ image_scripts_work() {
     job_stops_at_a_crashing_agent job_keeps_strict_mode_for_ready_pods job_fails_at_a_refusal job_tells_what_the_pods_ignore \
     job_outlives_a_new_password job_upgrades_by_a_value job_mends_sites_once site_is_the_node_in_one_zone \
     wal_moves_to_its_volume image_takes_a_major_version job_schedules_backups_before_it_replaces_pods job_leaves_a_restore_alone \
-    job_gives_defaults_only_to_new_clusters job_keeps_the_former_wal_limit job_copies_the_ca_certificate job_names_a_store_without_data
+    job_gives_defaults_only_to_new_clusters job_keeps_the_former_wal_limit job_copies_the_ca_certificate job_names_a_store_without_data \
+    job_leaves_the_majority_rule_to_the_leader job_removes_members_after_a_scale_down
 }

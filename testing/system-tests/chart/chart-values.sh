@@ -106,8 +106,12 @@ new_cluster_has() (
 )
 
 chart_gives_new_clusters_their_defaults() {
-  new_cluster_has '{}' '"synchronous_mode":true' '"fast_failover":true' '"ttl":10' '"loop_wait":2' '"retry_timeout":3' &&
-    new_cluster_has 'synchronous: {enabled: false}' '"ttl":10' '!synchronous' '!fast_failover' &&
+  new_cluster_has '{}' '!synchronous_mode' '!maximum_lag_on_failover' prefer_remote '"fast_failover":true' '"ttl":10' '"loop_wait":2' '"retry_timeout":3' &&
+    new_cluster_has 'synchronous: {enabled: false}' '"ttl":10' '"synchronous_mode":false' '!prefer_remote' '!fast_failover' &&
+    new_cluster_has 'synchronous: {enabled: true}' '"synchronous_mode":true' '!synchronous_majority' &&
+    new_cluster_has 'dynamicConfiguration: {maximum_lag_on_failover: 1}' '"synchronous_mode":"quorum"' '"synchronous_majority":true' &&
+    new_cluster_has 'localConfiguration: {postgresql: {parameters: {synchronous_standby_names: a}}}' '"synchronous_majority":true' &&
+    new_cluster_has 'dynamicConfiguration: {maximum_lag_on_failover: 1, synchronous_majority: false}' '"synchronous_majority":false' &&
     new_cluster_has 'dynamicConfiguration: {synchronous_mode: false}' '"synchronous_mode":false' '!fast_failover' &&
     new_cluster_has 'synchronous: {quorum: true}' '"synchronous_mode":"quorum"' '"fast_failover":true' &&
     new_cluster_has 'dynamicConfiguration: {retry_timeout: 6}' '"ttl":20' '"loop_wait":5' '"retry_timeout":6' &&

@@ -119,10 +119,19 @@ result is empty if there are no such rules, or if tls.enabled is set and a rule 
 {{- end -}}
 {{- end }}
 
-{{/* The settings of a new cluster. Only the pod that creates the cluster reads them, so they do not affect an upgrade. */}}
+{{/*
+The settings of a new cluster. Only the pod that creates the cluster reads them, so they do not affect an upgrade.
+Without synchronous_mode, the agent chooses the majority rule. It would take maximum_lag_on_failover or
+synchronous_standby_names for a choice of another kind of replication, so with those keys the chart names the rule itself.
+*/}}
 {{- define "matriarch.firstDynamicConfiguration" -}}
-{{- $first := mergeOverwrite (include "matriarch.dynamicConfiguration" . | fromJson) (include "matriarch.newClusterDefaults" . | fromJson) -}}
-{{- $synchronous := and .Values.synchronous.enabled (regexMatch "^(?i)(true|on|yes|1|quorum)$" (toString $first.synchronous_mode)) -}}
+{{- $first := mergeOverwrite (include "matriarch.dynamicConfiguration" . | fromJson) (omit (include "matriarch.newClusterDefaults" . | fromJson) "synchronous_mode") -}}
+{{- if hasKey $first "synchronous_mode" -}}
+{{- else if not .Values.synchronous.enabled }}{{ $_ := set $first "synchronous_mode" false -}}
+{{- else if list $first .Values.localConfiguration | toJson | regexMatch "maximum_lag_on_failover|synchronous_standby_names" -}}
+{{- $first = mergeOverwrite (dict "synchronous_mode" "quorum" "synchronous_majority" true) $first -}}
+{{- end -}}
+{{- $synchronous := and .Values.synchronous.enabled (regexMatch "^(?i)(true|on|yes|1|quorum|)$" (get $first "synchronous_mode" | toString)) -}}
 {{- if and $synchronous (not (hasKey $first "fast_failover")) }}{{ $_ := set $first "fast_failover" true }}{{ end -}}
 {{- if and $synchronous (not (hasKey $first "synchronous_cross_site")) }}{{ $_ := set $first "synchronous_cross_site" "prefer_remote" }}{{ end -}}
 {{ toJson $first }}

@@ -32,13 +32,13 @@ metadata:
 {{- $pods := list }}
 {{- range until (add $.Values.replicaCount 16 | int) }}{{ $pods = append $pods (printf "%s-%d" $name .) }}{{ end }}
 rules:
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ quote $name }}]}
   {{- if $suffix }}
   - {apiGroups: [""], resources: [pods], verbs: [list]}
   - {apiGroups: [""], resources: [pods], verbs: [delete], resourceNames: {{ toJson $pods }}}
   - {apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [{{ $name }}-agent]}
   - {apiGroups: [""], resources: [services], verbs: [get], resourceNames: [{{ quote $name }}]}
   - {apiGroups: [""], resources: [secrets], verbs: [patch], resourceNames: [{{ $name }}-ca]}
-  - {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ quote $name }}]}
   {{- else }}
   {{- $endpoints := $.Values.store.useEndpoints }}
   {{- $kind := ternary "endpoints" "configmaps" $endpoints }}
