@@ -156,7 +156,7 @@ Of $(outage_sum commits) acknowledged commits, $(outage_sum lost) were lost.
 
 \`./verify --figures load\` measured the tables of this section in one run, on $(date -u +%F). Only one cluster ran at a time. These were the conditions:
 
-- Matriarch was set up by \`init\` and \`join\`, with the built-in store, TLS, synchronous replication and \`fast_failover\`.
+- Matriarch was set up by \`init\` and \`join\`, with the built-in store, TLS, the majority rule and \`fast_failover\`.
 - $(logged 'Patroni [0-9][0-9.]*') had an $(logged 'etcd [0-9][0-9.]*') server on each node, synchronous mode, failsafe mode, and TLS for PostgreSQL.
 - Each product ran with its own default timing: \`ttl\` was $(loaded matriarch ttl EXACT) for Matriarch and $(loaded patroni ttl EXACT) for Patroni, whose minimum is 20.
 - Both had $(size data-mb) MB of tables on a disk, pgbench at 50 transactions per second, and $(size connections) idle connections. Both archived with pgBackRest, and each of its calls was delayed by 300 ms.

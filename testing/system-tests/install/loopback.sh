@@ -65,7 +65,7 @@ set_up() {
 ctl() { "$bin/matriarchctl" -c "$work/node1/matriarch.yml" "$@"; }
 ask() { curl -fsS --noproxy '*' --max-time 60 "$@"; }
 member() { ask --max-time 3 --cacert "$work/app/ca.crt" "https://$net.$1:$((base + 1))/$2" 2>/dev/null; }
-is_whole() { member 1 cluster | tr -d '\n' | grep -P '^(?=.*sync_standby)(.*"streaming"){2}' >/dev/null; }
+is_whole() { member 1 cluster | tr -d '\n' | grep -P '^(?=(.*quorum_standby){2})(.*"streaming"){2}' >/dev/null; }
 
 primary() {
   local node
