@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.Retention;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
@@ -39,6 +41,8 @@ class PermanentSlotsTest {
       """;
   private static final String FEED =
       "\"feed\": {\"database\": \"postgres\", \"plugin\": \"test_decoding\"}";
+  private static final String CREATE_FEED =
+      "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')";
 
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
   private TestNode a;
@@ -123,7 +127,110 @@ class PermanentSlotsTest {
 
     b.sql("SELECT pg_create_logical_replication_slot('by_hand', 'pgoutput')");
     configure("", b);
-    keepUntil(b, b, () -> "by_hand".equals(logicalSlots(b)));
+    keepUntil(b, b, () -> b.look().slots().containsKey("by_hand"));
+    assertThat(b.look().slots()).containsKey("later").doesNotContainKey("feed");
+  }
+
+  @Test
+  void aSlotThatNobodyDeclaredSurvivesAndItsCopiesGoWithIt() throws Exception {
+    a.sql(CREATE_FEED);
+    keepUntil(a, b, () -> b.look().restartNeeded());
+    restartForItsCopy(b, a);
+    assertThat(b.ask("SHOW hot_standby_feedback")).isEqualTo("on");
+
+    switchOver(a, b, 1);
+    assertThat(consume(b)).isEqualTo("1");
+    a.startFollowing(b);
+    switchOver(b, a, 2);
+    assertThat(consume(a)).isEqualTo("2");
+
+    b.cluster = b.cluster.replace("\"member_slots_ttl\": 0", "\"member_slots_ttl\": 3600");
+    b.startFollowing(a);
+    keepUntil(a, b, () -> isLevel("feed"));
+    a.sql("SELECT pg_drop_replication_slot('feed')");
+    keepUntil(a, b, () -> logicalSlots(b) == null);
+  }
+
+  @Test
+  void aSlotThatIsCreatedAgainDeliversOnlyItsOwnRowsAfterAFailover() throws Exception {
+    a.sql(CREATE_FEED);
+    keepUntil(a, b, () -> b.look().restartNeeded());
+    restartForItsCopy(b, a);
+    a.sql("INSERT INTO t VALUES (1)");
+    a.sql("SELECT pg_drop_replication_slot('feed')");
+    a.sql(CREATE_FEED);
+
+    switchOver(a, b, 2);
+
+    assertThat(consume(b)).isEqualTo("2");
+  }
+
+  @Test
+  void ignoredAndShortLivedSlotsAreNotCopied() throws Exception {
+    a.sql(
+        "SELECT pg_create_logical_replication_slot(name, 'pgoutput') FROM unnest('{feed,pg_1_sync_2_3,theirs}'::text[]) name");
+    ignore("theirs");
+    keepUntil(a, b, () -> b.look().restartNeeded());
+    restartForItsCopy(b, a);
+    assertThat(logicalSlots(b)).isEqualTo("feed");
+
+    ignore("feed");
+    keepUntil(a, b, () -> logicalSlots(b) == null);
+    assertThat(slots(a)).isEqualTo("b,feed,pg_1_sync_2_3,theirs");
+  }
+
+  @Test
+  void replicasRestartOneAtATimeAndNotWhileCommitsDependOnThem() throws Exception {
+    TestNode c = harness.node("c");
+    c.cluster = a.cluster;
+    c.cloneFrom(a);
+    a.resource.waitFor(
+        Optional.of(new SyncStandbys(true, 1, SyncStandbys.names(List.of("b", "c")))),
+        TestNode.call());
+    c.stop(StopMode.FAST);
+    a.sql(CREATE_FEED);
+    a.sql("INSERT INTO t VALUES (1)");
+    await().until(() -> pass(a) && a.look().slots().containsKey("feed"));
+    pass(b);
+    assertThat(b.look().restartNeeded()).as("b is the only replica that confirms").isFalse();
+
+    c.startFollowing(a);
+    a.sql("SET synchronous_commit = remote_apply; INSERT INTO t VALUES (2)");
+    await().atMost(Duration.ofSeconds(60)).until(() -> pass(b) && b.look().restartNeeded());
+    await().until(() -> "2".equals(c.ask("SELECT count(*) FROM t")));
+    pass(c);
+    assertThat(c.look().restartNeeded()).as("b restarts first").isFalse();
+
+    restartForItsCopy(b, a);
+    await().atMost(Duration.ofSeconds(30)).until(() -> pass(b, c) && c.look().restartNeeded());
+    restartForItsCopy(c, a);
+    a.stop(StopMode.FAST);
+    c.promote();
+    assertThat(consume(c)).isEqualTo("1,2");
+  }
+
+  /** Runs one complete pass on each of the nodes of a cluster that a leads. */
+  private boolean pass(TestNode... nodes) throws Exception {
+    for (TestNode node : nodes) {
+      Set<Follower> others = new TreeSet<>();
+      for (String name : List.of("a", "b", "c")) {
+        others.add(new Follower(NodeName.of(name), OptionalLong.empty(), false, false));
+      }
+      node.resource.retainFor(
+          new Retention(others, a.look().slots(), List.of(a.asSource()), Set.of()),
+          TestNode.call());
+      awaitPasses();
+    }
+    return true;
+  }
+
+  private void ignore(String slot) throws Exception {
+    for (TestNode node : List.of(a, b)) {
+      node.cluster =
+          "{\"ignore_slots\": [{\"name\": \"%s\"}], %s"
+              .formatted(slot, CLUSTER.formatted("").substring(1));
+      node.resource.configure(node.cluster, false, TestNode.call());
+    }
   }
 
   @Test
@@ -189,14 +296,17 @@ class PermanentSlotsTest {
   void aNodeThatJoinsAStandbyClusterDropsItsLogicalSlots() throws Exception {
     a.sql(
         "SELECT pg_create_logical_replication_slot(name, 'pgoutput') FROM unnest('{old,theirs}'::text[]) name");
+    ignore("theirs");
+    keepUntil(a, a, () -> a.look().slots().containsKey("old"));
     a.stop(StopMode.FAST);
     b.promote();
     a.cluster =
-        "{\"ignore_slots\": [{\"name\": \"theirs\"}], \"standby_cluster\": {\"host\": \"127.0.0.1\", \"port\": %d}, %s"
+        "{\"standby_cluster\": {\"host\": \"127.0.0.1\", \"port\": %d}, %s"
             .formatted(b.port, a.cluster.substring(1));
     a.startFollowing(b);
 
     a.retainFor();
+    awaitPasses();
 
     assertThat(logicalSlots(a)).isEqualTo("theirs");
   }
@@ -266,6 +376,9 @@ class PermanentSlotsTest {
 
     c.resource.configure(standby, false, TestNode.call());
     c.retainFor();
+    awaitPasses();
+    c.retainFor();
+    awaitPasses();
     assertThat(logicalSlots(c)).isEqualTo("mine");
 
     createOnReplica(c, "feed", remote);
@@ -275,14 +388,18 @@ class PermanentSlotsTest {
 
   /** Lets the running round of slot work end first, because a stop would discard its copy. */
   private static void restartForItsCopy(TestNode replica, TestNode source) throws Exception {
+    awaitPasses();
+    replica.resource.restart(
+        new StartRequest(Optional.empty(), Optional.of(source.asSource()), replica.cluster),
+        new TestTask());
+  }
+
+  private static void awaitPasses() throws InterruptedException {
     for (Thread thread : Thread.getAllStackTraces().keySet()) {
       if (thread.getName().contains("postgres-logical-slots")) {
         thread.join(Duration.ofSeconds(60));
       }
     }
-    replica.resource.restart(
-        new StartRequest(Optional.empty(), Optional.of(source.asSource()), replica.cluster),
-        new TestTask());
   }
 
   /** The replica waits for a record of the running transactions. */

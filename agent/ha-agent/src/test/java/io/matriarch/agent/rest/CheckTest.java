@@ -649,7 +649,7 @@ class CheckTest {
             c -> c.synchronous("on", 0, "b").a.settings.put("synchronous_commit", "off")),
         verdict(
             true,
-            "b takes over, and commits of roles or databases that turn synchronous_commit off may",
+            "b takes over, and commits of roles, databases or subscriptions that turn synchronous_commit off may",
             c -> c.synchronous("on", 0, "b").a.server.put("some_commit_alone", true)),
         verdict(
             true,

@@ -29,7 +29,7 @@ public final class DataDirectory {
   private static final String CONTROL_FILE = "global/pg_control";
   private static final String BACKUP_LABEL = "backup_label";
   private static final String STANDBY_SIGNAL = "standby.signal";
-  private static final String FORMER_SLOTS = "matriarch.former_slots";
+  private static final String LOGICAL_SLOTS = "matriarch.logical_slots";
   private static final int PAGE_BYTES = 4096;
 
   /** What a failover may add to a file: an address, or the names of standbys. */
@@ -202,24 +202,16 @@ public final class DataDirectory {
     }
   }
 
-  /** Makes the data a replica's. If they were a primary's, their slots become the former slots. */
-  public void becomeReplica() throws IOException {
-    String[] slots = path.resolve("pg_replslot").toFile().list();
-    if (slots != null && !hasStandbySignal()) {
-      setFormerSlots(Set.of(slots));
-    }
-    createStandbySignal();
+  /**
+   * Returns the names of the cluster's logical slots: the originals or copies on this server, and
+   * the declared slots that have ever existed.
+   */
+  public Set<String> logicalSlots() throws IOException {
+    return new TreeSet<>(lines(LOGICAL_SLOTS));
   }
 
-  /** The slots that served an earlier role of this server. A standby cluster drops logical ones. */
-  public Set<String> formerSlots() throws IOException {
-    return new TreeSet<>(lines(FORMER_SLOTS));
-  }
-
-  public void setFormerSlots(Set<String> names) throws IOException {
-    if (!names.equals(formerSlots())) {
-      write(path.resolve(FORMER_SLOTS), String.join("\n", names));
-    }
+  public void setLogicalSlots(Set<String> names) throws IOException {
+    write(path.resolve(LOGICAL_SLOTS), String.join("\n", names));
   }
 
   public void createStandbySignal() throws IOException {

@@ -391,6 +391,14 @@ public final class ConfigurationFiles {
       throws ResourceException, InterruptedException {
     Map<String, String> parameters = usable(settings, role, standbyNames);
     StandbySlots.addTo(parameters, standbyNames, settings, role, major);
+    try {
+      if (!data.logicalSlots().isEmpty()) {
+        // The primary must keep the catalog rows that this server's copies of the slots need.
+        parameters.put("hot_standby_feedback", "on");
+      }
+    } catch (IOException e) {
+      throw new ResourceException("cannot read the list of logical slots: " + e.getMessage(), e);
+    }
     Map<String, String> configured = new TreeMap<>(settings.parameters(role));
     configured.putAll(settings.controlled());
     lastGood.configured(configured);

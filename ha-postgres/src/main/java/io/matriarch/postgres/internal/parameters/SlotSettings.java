@@ -49,6 +49,17 @@ public record SlotSettings(
     return paused || listsAsIgnored(slot, Optional.of(kind));
   }
 
+  /**
+   * Whether the replicas keep copies of this logical slot. A subscription's table synchronization
+   * slots are left out, because they exist only while one table is copied.
+   */
+  public boolean copies(String slot, Logical kind) {
+    return logical.containsKey(slot)
+        || !(dropUnmanaged
+            || slot.matches("pg_\\d+_sync_\\d+_\\d+")
+            || listsAsIgnored(slot, Optional.of(kind)));
+  }
+
   /** Whether {@code ignore_slots} names the slot. A physical slot has no {@code logical} part. */
   public boolean listsAsIgnored(String slot, Optional<Logical> logical) {
     Map<String, String> attributes =

@@ -17,6 +17,7 @@ import java.util.TreeMap;
  * @param failover whether PostgreSQL 17 or newer can synchronize the slot to standbys, and delays
  *     its consumer until standbys have the WAL
  * @param synced whether PostgreSQL has synchronized the slot to this server
+ * @param twoPhase whether the slot decodes prepared transactions
  * @param catalogXmin the oldest transaction whose catalog rows the slot needs; the value wraps
  *     around
  */
@@ -27,6 +28,7 @@ record LogicalSlot(
     boolean valid,
     boolean failover,
     boolean synced,
+    boolean twoPhase,
     Lsn restartLsn,
     Lsn confirmedLsn,
     int catalogXmin) {
@@ -40,6 +42,7 @@ record LogicalSlot(
            , (to_jsonb(s) ->> 'failover')::bool
            , COALESCE(restart_lsn, '0/0')::text, COALESCE(confirmed_flush_lsn, '0/0')::text
            , catalog_xmin::text::bigint, (to_jsonb(s) ->> 'synced')::bool
+           , (to_jsonb(s) ->> 'two_phase')::bool
         FROM pg_replication_slots s WHERE slot_type = 'logical' AND NOT temporary
       """;
 
@@ -57,6 +60,7 @@ record LogicalSlot(
                 row.getBoolean(5),
                 row.getBoolean(6),
                 row.getBoolean(10),
+                row.getBoolean(11),
                 Lsn.parse(row.getString(7)),
                 Lsn.parse(row.getString(8)),
                 (int) row.getLong(9)));

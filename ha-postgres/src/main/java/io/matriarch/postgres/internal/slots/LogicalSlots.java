@@ -10,7 +10,7 @@ import io.matriarch.core.resource.Retention;
 import io.matriarch.postgres.ServerRole;
 import io.matriarch.postgres.internal.control.Disk;
 import io.matriarch.postgres.internal.instance.Instance;
-import io.matriarch.postgres.internal.parameters.EffectiveSettings;
+import io.matriarch.postgres.internal.parameters.SlotNames;
 import io.matriarch.postgres.internal.parameters.SlotSettings;
 import io.matriarch.postgres.internal.parameters.SlotSettings.Logical;
 import io.matriarch.postgres.internal.sql.StartObstacle;
@@ -30,30 +30,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.postgresql.PGConnection;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains the permanent logical replication slots. The primary creates each slot only once. A
- * replica cannot create a slot at an earlier LSN, so it copies the slot's state file from the
- * {@link SlotSource}, which requires a restart. The replica then advances its copy as the consumer
- * confirms changes. Thread safe.
+ * Makes the primary's logical replication slots survive a change of primary. The primary lists the
+ * slots that {@link SlotSettings#copies} selects, and the leader publishes their names. A replica
+ * cannot create a slot at an earlier LSN, so it copies the slot's state file from the {@link
+ * SlotSource}, which requires a restart. The replica advances its copy as the consumer confirms
+ * changes, and drops the copy when the original is gone. The primary creates a declared slot only
+ * once, and never drops a slot. Thread safe.
  */
 public final class LogicalSlots implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogicalSlots.class);
 
-  /**
-   * The file that lists the configured slots that have ever existed in the cluster, one name per
-   * line.
-   */
-  private static final String CREATED = "matriarch.logical_slots";
-
   private static final Duration CONNECT = Duration.ofSeconds(3);
   private static final Duration LONGEST_STATEMENT = Duration.ofHours(1);
   private static final Duration BETWEEN_COPIES = Duration.ofMinutes(10);
+  private static final Duration BETWEEN_RESTARTS = Duration.ofMinutes(1);
 
   /**
    * The SQLSTATEs that mean that a slot can never advance again, because its WAL is gone or it was
@@ -86,13 +85,15 @@ public final class LogicalSlots implements AutoCloseable {
   private record Copy(String stateHex, LogicalSlot slot, ReplicationSource source) {}
 
   private final Instance instance;
+  private final RestartLock restartLock;
+  private final Object listLock = new Object();
   private final Map<String, MonoTime> copiedAt = new ConcurrentHashMap<>();
   private final Map<String, Copy> fetched = new ConcurrentHashMap<>();
   private final Map<String, MonoTime> interruptedAt = new ConcurrentHashMap<>();
   private volatile Map<String, Copy> toInstall = Map.of();
   private volatile Connection busy;
   private volatile boolean besidePatroni;
-  private volatile List<ReplicationSource> upstream = List.of();
+  private volatile MonoTime restartedAt = MonoTime.MIN;
   private volatile boolean closed;
   private Thread worker;
 
@@ -101,38 +102,30 @@ public final class LogicalSlots implements AutoCloseable {
   private final Set<String> unproven = new TreeSet<>();
   private Set<String> undecodable = Set.of();
   private final Map<String, String> logged = new HashMap<>();
-  private boolean mayHaveSlots = true;
+  private final Map<String, MonoTime> wantedAt = new HashMap<>();
 
   LogicalSlots(Instance instance) {
     this.instance = instance;
+    this.restartLock = new RestartLock(instance);
   }
 
   /**
    * Starts a maintenance pass over the slots, unless one is running. The pass has its own thread,
    * because creating a slot waits for open transactions, and advancing a slot reads WAL.
+   *
+   * @param published the leader's slots, except those that are known to be physical
    */
-  synchronized void keep(Set<String> wanted, Set<String> droppable, Retention retention)
-      throws IOException {
+  synchronized void keep(Set<String> published, Retention retention) throws IOException {
     // Note whether any follower runs Patroni, which does not copy failover slots.
     besidePatroni = retention.followers().stream().anyMatch(Follower::foreign);
-    upstream = retention.upstream();
     if (closed || worker != null && worker.isAlive()) {
       return;
     }
-    EffectiveSettings all = instance.settings();
-    SlotSettings settings = all.slots();
-    if (all.standby().isPresent()) {
-      // A standby cluster has no permanent logical slots, so noteCreated() is about to forget their
-      // names. Record them as former slots first.
-      Set<String> former = instance.data().formerSlots();
-      former.addAll(instance.data().lines(CREATED));
-      instance.data().setFormerSlots(former);
-    }
-    noteCreated(retention.leaderSlots().keySet(), settings);
-    if (!wanted.isEmpty()
-        || instance.settings().serverSyncsSlots()
-        || mayHaveSlots && !droppable.isEmpty()) {
-      worker = OwnThread.create("postgres-logical-slots", () -> round(settings, wanted, droppable));
+    SlotSettings settings = instance.settings().slots();
+    list(names -> published.stream().filter(settings.logical()::containsKey).forEach(names::add));
+    if (decodes() || !settings.logical().isEmpty() || !names().isEmpty()) {
+      worker =
+          OwnThread.create("postgres-logical-slots", () -> round(settings, published, retention));
       worker.start();
     } else {
       toInstall = Map.of();
@@ -152,6 +145,7 @@ public final class LogicalSlots implements AutoCloseable {
    */
   public void forgetCopies() {
     copiedAt.clear();
+    restartedAt = MonoTime.MIN;
     fetched.clear();
     toInstall = Map.of();
   }
@@ -162,7 +156,8 @@ public final class LogicalSlots implements AutoCloseable {
     toInstall = Map.of();
     copies.forEach(
         (name, copy) -> {
-          copiedAt.put(name, instance.ticker().now());
+          restartedAt = instance.ticker().now();
+          copiedAt.put(name, restartedAt);
           // If the agent is interrupted here, PostgreSQL removes the .tmp folder at its next start.
           Path unfinished = instance.data().path().resolve("pg_replslot").resolve(name + ".tmp");
           try {
@@ -170,6 +165,7 @@ public final class LogicalSlots implements AutoCloseable {
                 && decodes()
                 && instance.files().writtenSource().equals(Optional.of(copy.source()))) {
               instance.data().create(unfinished);
+              list(names -> names.add(name));
               instance
                   .data()
                   .write(unfinished.resolve("state"), HexFormat.of().parseHex(copy.stateHex()));
@@ -186,7 +182,7 @@ public final class LogicalSlots implements AutoCloseable {
         });
   }
 
-  private void round(SlotSettings settings, Set<String> wanted, Set<String> droppable) {
+  private void round(SlotSettings settings, Set<String> published, Retention retention) {
     Map<String, Copy> ready = new HashMap<>();
     try {
       boolean primary = ask("SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent();
@@ -194,33 +190,17 @@ public final class LogicalSlots implements AutoCloseable {
         dropUnsynchronized(settings);
       }
       Map<String, LogicalSlot> own = instance.admin().call(instance.in(CONNECT), LogicalSlot::of);
-      mayHaveSlots = !own.isEmpty() || !wanted.isEmpty();
-      Set<String> created =
-          noteCreated(
-              own.values().stream().filter(LogicalSlot::valid).map(LogicalSlot::name).toList(),
-              settings);
+      list(names -> names.removeIf(name -> !settings.logical().containsKey(name) && isGone(name)));
       checkPlugins(own.values());
-      fetched.keySet().removeIf(name -> primary || !wanted.contains(name));
-      for (LogicalSlot slot : own.values()) {
-        if (droppable.contains(slot.name())) {
-          drop(slot);
-        }
+      fetched.keySet().removeIf(name -> primary || !published.contains(name));
+      if (primary) {
+        onPrimary(settings, own, retention);
+      } else {
+        onReplica(own, published, retention, ready);
       }
-      for (Map.Entry<String, Logical> entry : settings.logical().entrySet()) {
-        String name = entry.getKey();
-        Optional<LogicalSlot> slot = Optional.ofNullable(own.get(name));
-        try {
-          if (wanted.contains(name) && primary) {
-            onPrimary(name, entry.getValue(), slot, created.contains(name));
-          } else if (wanted.contains(name)) {
-            onReplica(name, slot, ready);
-          }
-        } catch (SQLException | ResourceException e) {
-          warn(name, e.getMessage());
-        }
-      }
-    } catch (SQLException | IOException e) {
-      warn(String.join(", ", wanted), e.getMessage());
+    } catch (SQLException | IOException | ResourceException e) {
+      ready.clear();
+      warn("maintenance", e.getMessage());
     }
     if (ready.isEmpty() && needsRestart() && !serverAnswers()) {
       // The restart for the copies of the previous pass has interrupted this pass.
@@ -230,6 +210,12 @@ public final class LogicalSlots implements AutoCloseable {
     if (!ready.isEmpty()) {
       instance.hint().run();
     }
+  }
+
+  /** Whether the data directory lacks the slot, and no copy of it is being written. */
+  private boolean isGone(String name) {
+    Path slots = instance.data().path().resolve("pg_replslot");
+    return !Files.exists(slots.resolve(name + ".tmp")) && !Files.exists(slots.resolve(name));
   }
 
   private boolean serverAnswers() {
@@ -277,7 +263,7 @@ public final class LogicalSlots implements AutoCloseable {
     return instance.settings().synchronous().mode() != Mode.OFF && hasFailoverSlots();
   }
 
-  /** Whether the configured slots should have PostgreSQL's {@code failover} option. */
+  /** Whether the copied slots should have PostgreSQL's {@code failover} option. */
   private boolean wantsFailover() throws SQLException {
     return serverSyncs() || !besidePatroni && hasFailoverSlots();
   }
@@ -315,10 +301,37 @@ public final class LogicalSlots implements AutoCloseable {
     }
   }
 
-  private void onPrimary(String name, Logical kind, Optional<LogicalSlot> slot, boolean created)
+  private void onPrimary(SlotSettings settings, Map<String, LogicalSlot> own, Retention retention)
+      throws SQLException, IOException {
+    restartLock.release();
+    wantedAt.clear();
+    Map<String, Logical> kinds = new TreeMap<>(settings.logical());
+    kinds.remove(instance.files().self());
+    retention.followers().forEach(member -> kinds.remove(SlotNames.of(member.name())));
+    own.forEach((name, slot) -> kinds.putIfAbsent(name, slot.kind()));
+    for (Map.Entry<String, Logical> entry : kinds.entrySet()) {
+      String name = entry.getKey();
+      Optional<LogicalSlot> slot = Optional.ofNullable(own.get(name));
+      if (!settings.copies(name, entry.getValue())) {
+        list(names -> names.remove(name));
+      } else if (slot.map(LogicalSlot::valid).orElse(true)) {
+        try {
+          onPrimary(name, entry.getValue(), slot);
+        } catch (SQLException e) {
+          warn(name, e.getMessage());
+        }
+        // List the slot only after its failover option is set, so that one copy is enough.
+        if (!isGone(name) && list(names -> names.add(name))) {
+          instance.hint().run();
+        }
+      }
+    }
+  }
+
+  private void onPrimary(String name, Logical kind, Optional<LogicalSlot> slot)
       throws SQLException, IOException {
     safeFromXmin.remove(name);
-    if (slot.isEmpty() && created) {
+    if (slot.isEmpty() && names().contains(name)) {
       // Do not create the slot again, because its consumer would then continue without noticing
       // that it has missed changes.
       warn(
@@ -331,13 +344,13 @@ public final class LogicalSlots implements AutoCloseable {
               + (wantsFailover() ? ", failover => true)" : ")"),
           name,
           kind.plugin());
-      noteCreated(List.of(name), instance.settings().slots());
       LOG.info("logical slot {}: created", name);
-      instance.hint().run();
     } else if (unproven.remove(name)) {
       warn(name, "was not ready for a failover yet; decoding may fail for lack of catalog rows");
     } else if (!slot.get().kind().equals(kind)) {
       warn(name, "exists with another database or plugin than configured; it is kept as it is");
+    } else if (besidePatroni && !instance.settings().slots().logical().containsKey(name)) {
+      warn(name, "is not declared in slots, so Patroni does not copy it");
     } else if (slot.get().failover() != wantsFailover()) {
       if (!slot.get().failover() || !serverHoldsBack()) {
         alter(slot.get(), !slot.get().failover());
@@ -389,46 +402,133 @@ public final class LogicalSlots implements AutoCloseable {
         failover ? "is now a failover slot" : "is no failover slot now, so that Patroni copies it");
   }
 
-  private void onReplica(String name, Optional<LogicalSlot> own, Map<String, Copy> ready)
-      throws SQLException, ResourceException {
-    Optional<ReplicationSource> source = instance.files().writtenSource();
-    if (!decodes() && own.isPresent()) {
-      drop(own.get()); // The slot would prevent the server's start.
+  private void onReplica(
+      Map<String, LogicalSlot> own,
+      Set<String> published,
+      Retention retention,
+      Map<String, Copy> ready)
+      throws SQLException, IOException, ResourceException {
+    SlotSettings settings = instance.settings().slots();
+    MonoTime now = instance.ticker().now();
+    // Without wal_level = logical, a copy would prevent the server's start.
+    boolean keepsCopies =
+        decodes() && instance.settings().standby().isEmpty() && !retention.cascadesOnly();
+    Set<String> wanted = new TreeSet<>(keepsCopies ? published : Set.of());
+    wantedAt.keySet().retainAll(own.keySet());
+    for (String name : names()) {
+      LogicalSlot copy = own.get(name);
+      if (copy == null) {
+        continue;
+      }
+      if (published.contains(name) || !wantedAt.containsKey(name)) {
+        wantedAt.put(name, now);
+      }
+      if (keepsCopies
+          && settings.copies(name, copy.kind())
+          && !now.isAfter(wantedAt.get(name).plus(settings.ttl()))) {
+        wanted.add(name);
+      } else if (copy.active()) {
+        // A consumer uses the slot on this replica, so the slot is no longer a copy.
+        list(names -> names.remove(name));
+      } else {
+        drop(copy);
+      }
     }
-    if (!decodes() || source.isEmpty()) {
+    Optional<ReplicationSource> source = instance.files().writtenSource();
+    if (wanted.isEmpty() || source.isEmpty()) {
+      restartLock.release();
       return;
     }
-    try (SlotSource original = SlotSource.open(instance, source.get(), upstream, CONNECT)) {
-      Connection remote = original.connection();
-      boolean feedback = original.hearsFeedback();
-      LogicalSlot theirs = LogicalSlot.of(remote).get(name);
-      if (theirs == null || !theirs.valid()) {
-        warn(name, "has no usable original on " + original.address());
-      } else if (isLeftToServer(theirs)) {
-        if (own.isPresent()) {
-          drop(own.get());
+    try (SlotSource original =
+        SlotSource.open(instance, source.get(), retention.upstream(), CONNECT)) {
+      // Only a primary can prove that a slot was dropped. A replica may lack its own copy.
+      boolean primary =
+          first(original.connection(), "SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent();
+      Map<String, LogicalSlot> originals = LogicalSlot.of(original.connection());
+      for (String name : wanted) {
+        LogicalSlot theirs = originals.get(name);
+        try {
+          if (theirs != null && settings.copies(name, theirs.kind())) {
+            follow(theirs, Optional.ofNullable(own.get(name)), original, source.get(), ready);
+          } else if (primary && own.containsKey(name) && names().contains(name)) {
+            copiedAt.remove(name);
+            drop(own.get(name));
+          }
+        } catch (SQLException e) {
+          warn(name, e.getMessage());
         }
-        if (!serverSyncs()) {
-          warn(
-              name,
-              "is a failover slot, which only PostgreSQL synchronizes; set sync_replication_slots");
-        }
-      } else if (own.isEmpty()) {
-        fetch(name, remote, source.get(), ready);
-      } else if (!own.get().valid()
-          || !own.get().kind().equals(theirs.kind())
-          || (own.get().failover() && !theirs.failover() && mayCopy(name))) {
-        drop(own.get());
-      } else if (theirs.failover() && !own.get().failover() && mayCopy(name) && serverHoldsBack()) {
-        // A standby cannot alter a slot, so fetch a new copy. Keep advancing the old copy until the
-        // new one replaces it.
-        advance(own.get(), theirs);
-        fetch(name, remote, source.get(), ready);
-      } else {
-        fetched.remove(name);
-        advance(own.get(), theirs);
-        judge(own.get(), theirs, feedback);
       }
+      ready.keySet().retainAll(published);
+      if (ready.isEmpty()) {
+        restartLock.releaseIfBack(original);
+      } else if (restartLock.acquire(original, peers(retention, originals.keySet()))) {
+        ready.keySet().forEach(name -> info(name, "this replica restarts to take a copy"));
+        unproven.addAll(ready.keySet());
+      } else {
+        ready
+            .keySet()
+            .forEach(name -> info(name, "its copy waits until the other replicas stream"));
+        ready.clear();
+      }
+    }
+  }
+
+  /** Returns the slots of the leader's other direct replicas, including those that are down. */
+  private Set<String> peers(Retention retention, Set<String> logical) {
+    Set<String> peers = new TreeSet<>(retention.leaderSlots().keySet());
+    peers.removeAll(logical);
+    peers.removeAll(instance.settings().slots().physical());
+    peers.removeIf(name -> name.contains(".") || name.equals(instance.files().self()));
+    retention.upstream().forEach(member -> peers.remove(SlotNames.of(member.name())));
+    retention.followers().stream()
+        .filter(Follower::cascading)
+        .forEach(member -> peers.remove(SlotNames.of(member.name())));
+    return peers;
+  }
+
+  /**
+   * Brings this replica's copy of a slot up to date. If a slot was dropped and created again with
+   * the same properties, advancing the old copy makes it equal to the new slot.
+   */
+  private void follow(
+      LogicalSlot theirs,
+      Optional<LogicalSlot> own,
+      SlotSource original,
+      ReplicationSource source,
+      Map<String, Copy> ready)
+      throws SQLException, IOException {
+    String name = theirs.name();
+    if (!theirs.valid()) {
+      warn(name, "has no usable original on " + original.address());
+    } else if (isLeftToServer(theirs)) {
+      if (own.isPresent()) {
+        drop(own.get());
+      }
+      if (!serverSyncs()) {
+        warn(
+            name,
+            "is a failover slot, which only PostgreSQL synchronizes; set sync_replication_slots");
+      }
+    } else if (own.isEmpty()) {
+      fetch(name, original.connection(), source, ready);
+    } else if (!own.get().kind().equals(theirs.kind())) {
+      copiedAt.remove(name);
+      drop(own.get());
+    } else if (!own.get().valid()
+        || !names().contains(name)
+        || (own.get().failover() && !theirs.failover() && mayCopy(name))) {
+      drop(own.get());
+    } else if (mayCopy(name)
+        && (theirs.twoPhase() != own.get().twoPhase()
+            || (theirs.failover() && !own.get().failover() && serverHoldsBack()))) {
+      // A standby cannot alter a slot, so fetch a new copy. Keep advancing the old copy until the
+      // new one replaces it.
+      advance(own.get(), theirs);
+      fetch(name, original.connection(), source, ready);
+    } else {
+      fetched.remove(name);
+      advance(own.get(), theirs);
+      judge(own.get(), theirs, original.hearsFeedback());
     }
   }
 
@@ -484,14 +584,13 @@ public final class LogicalSlots implements AutoCloseable {
       warn(name, "its copy needs a restart, but " + obstacle.get());
       return;
     }
-    info(name, "this replica restarts to take a copy");
-    unproven.add(name);
     ready.put(name, copy);
   }
 
   private boolean mayCopy(String name) {
-    return !copiedAt.containsKey(name)
-        || instance.ticker().now().hasReached(copiedAt.get(name).plus(BETWEEN_COPIES));
+    MonoTime now = instance.ticker().now();
+    return now.hasReached(restartedAt.plus(BETWEEN_RESTARTS))
+        && now.hasReached(copiedAt.getOrDefault(name, MonoTime.MIN).plus(BETWEEN_COPIES));
   }
 
   private void advance(LogicalSlot own, LogicalSlot theirs) throws SQLException {
@@ -538,11 +637,16 @@ public final class LogicalSlots implements AutoCloseable {
     }
   }
 
+  /** Drops a copy, unless the server has been promoted in the meantime. */
   private void drop(LogicalSlot slot) throws SQLException {
+    SlotSettings settings = instance.settings().slots();
     if (!slot.active()
         && !isLeftToServer(slot)
-        && !instance.settings().slots().ignores(slot.name(), slot.kind())) {
-      ask("SELECT pg_drop_replication_slot(?)", slot.name());
+        && !settings.paused()
+        && !(settings.logical().containsKey(slot.name())
+            && settings.ignores(slot.name(), slot.kind()))
+        && ask("SELECT pg_drop_replication_slot(?) WHERE pg_is_in_recovery()", slot.name())
+            .isPresent()) {
       info(slot.name(), "dropped");
     }
   }
@@ -552,27 +656,24 @@ public final class LogicalSlots implements AutoCloseable {
    * never had. The agent then does not create any of them again.
    */
   public static void neverCreate(Instance instance, SlotSettings settings) throws IOException {
-    instance
-        .data()
-        .write(
-            instance.data().path().resolve(CREATED),
-            String.join("\n", settings.logical().keySet()));
+    instance.data().setLogicalSlots(settings.logical().keySet());
   }
 
-  /**
-   * Adds the given names to the file of slots that have existed, removes names that are no longer
-   * configured, and returns the result.
-   */
-  private Set<String> noteCreated(Collection<String> seen, SlotSettings settings)
-      throws IOException {
-    Set<String> before = new TreeSet<>(instance.data().lines(CREATED));
-    Set<String> names = new TreeSet<>(before);
-    names.addAll(seen);
-    names.retainAll(settings.logical().keySet());
-    if (!names.equals(before)) {
-      instance.data().write(instance.data().path().resolve(CREATED), String.join("\n", names));
+  Set<String> names() throws IOException {
+    return instance.data().logicalSlots();
+  }
+
+  /** Edits the list of {@link #names}, and returns whether it has changed. */
+  private boolean list(Consumer<Set<String>> change) throws IOException {
+    synchronized (listLock) {
+      Set<String> before = names();
+      Set<String> names = new TreeSet<>(before);
+      change.accept(names);
+      if (!names.equals(before)) {
+        instance.data().setLogicalSlots(names);
+      }
+      return !names.equals(before);
     }
-    return names;
   }
 
   private boolean decodes() {
@@ -639,6 +740,7 @@ public final class LogicalSlots implements AutoCloseable {
       if (worker != null) {
         worker.join(CONNECT.toMillis());
       }
+      restartLock.release();
     } catch (SQLException e) {
       LOG.debug("the connection for logical slots did not close", e);
     } catch (InterruptedException e) {

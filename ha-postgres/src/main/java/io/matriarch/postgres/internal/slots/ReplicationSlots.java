@@ -77,9 +77,17 @@ public final class ReplicationSlots {
     return consumers;
   }
 
-  /** Slot names that are, or once were, a member's or permanent. Any thread. */
+  /**
+   * Slot names that are, or once were, a member's or permanent, and the logical ones. Any thread.
+   */
   public Set<String> names() {
-    return members.all();
+    Set<String> names = members.all();
+    try {
+      names.addAll(logical.names());
+    } catch (IOException e) {
+      LOG.warn("cannot read the list of logical slots: {}", e.getMessage());
+    }
+    return names;
   }
 
   /** Bytes of WAL that each abandoned slot keeps, as of the last {@link #keepFor}. Any thread. */
@@ -98,24 +106,20 @@ public final class ReplicationSlots {
     List<String> failures = new ArrayList<>();
     Set<String> managed = new TreeSet<>();
     try {
+      failures.addAll(Subscriptions.protect(instance, call.deadline()));
       if (instance.settings().useSlots()) {
         failures.addAll(keep(retention, unarchived, call));
         managed.addAll(members.all());
-        managed.addAll(permanent());
+        managed.addAll(instance.settings().slots().physical());
+        managed.addAll(instance.settings().slots().logical().keySet());
       }
-      failures.addAll(unmanaged.review(managed, call.deadline()));
+      failures.addAll(unmanaged.review(managed, logical.names(), call.deadline()));
     } catch (SQLException | IOException e) {
       throw new ResourceException("replication slots: " + e.getMessage(), e);
     }
     if (!failures.isEmpty()) {
       throw new ResourceException("replication slots: " + String.join("; ", failures));
     }
-  }
-
-  private Set<String> permanent() {
-    Set<String> names = new TreeSet<>(instance.settings().slots().physical());
-    names.addAll(instance.settings().slots().logical().keySet());
-    return names;
   }
 
   /** In failsafe mode a member's record grows old, while the leader's slot for it goes on. */
@@ -148,23 +152,15 @@ public final class ReplicationSlots {
     unarchived.ifPresent(
         any -> wanted.putIfAbsent(ArchiveKeeper.SLOT, new Need(unarchived, false)));
     wanted.remove(own);
-    Set<String> decoding = new TreeSet<>(settings.slots().logical().keySet());
-    decoding.removeIf(
-        name ->
-            wanted.containsKey(name)
-                || name.equals(own)
-                || !primary && !leaderSlots.containsKey(name));
     members.want(wanted.keySet());
-    members.want(decoding);
     Set<String> droppable = members.unwantedFor(settings.slots().ttl());
     if (retention.cascadesOnly() && !primary) {
       retention.released().forEach(member -> droppable.add(SlotNames.of(member)));
-      permanent().stream().filter(members.all()::contains).forEach(droppable::add);
+      settings.slots().physical().stream().filter(members.all()::contains).forEach(droppable::add);
     }
-    droppable.removeAll(decoding);
-    // In a standby cluster, a logical slot with a name that was once permanent may be a person's.
-    logical.keep(
-        decoding, settings.standby().isPresent() ? Set.of() : Set.copyOf(droppable), retention);
+    Set<String> published = new TreeSet<>(leaderSlots.keySet());
+    published.removeIf(name -> wanted.containsKey(name) || name.equals(own) || name.contains("."));
+    logical.keep(published, retention);
     droppable.removeIf(settings.slots()::ignores);
     // Also if it is ignored, and in pause: nothing advances it on a primary.
     if (members.all().contains(ArchiveKeeper.SLOT)) {

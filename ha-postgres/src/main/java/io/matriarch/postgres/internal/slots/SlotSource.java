@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  *
  * @param hearsFeedback whether the replica's {@code hot_standby_feedback} reaches this server
  */
-record SlotSource(Connection connection, String address, boolean hearsFeedback)
+record SlotSource(
+    Connection connection, ReplicationSource server, String address, boolean hearsFeedback)
     implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SlotSource.class);
 
@@ -60,7 +61,8 @@ record SlotSource(Connection connection, String address, boolean hearsFeedback)
       unused = far;
       if (received.isPresent() && received.equals(first(far.connection, WRITTEN_TIMELINE))) {
         unused = near;
-        return new SlotSource(far.connection, far.address, near.hearsFeedback && far.hearsFeedback);
+        return new SlotSource(
+            far.connection, leader, far.address, near.hearsFeedback && far.hearsFeedback);
       }
     } catch (SQLException e) {
       LOG.debug("the leader cannot be asked for its logical slots: {}", e.getMessage());
@@ -70,7 +72,7 @@ record SlotSource(Connection connection, String address, boolean hearsFeedback)
       }
     }
     String address = near.address + " (the leader does not answer, or is on another timeline)";
-    return new SlotSource(near.connection, address, near.hearsFeedback);
+    return new SlotSource(near.connection, source, address, near.hearsFeedback);
   }
 
   private static SlotSource connect(
@@ -81,7 +83,7 @@ record SlotSource(Connection connection, String address, boolean hearsFeedback)
       connection.setNetworkTimeout(Runnable::run, (int) within.toMillis());
       String sql = "SELECT catalog_xmin FROM pg_replication_slots WHERE slot_name = ?";
       return new SlotSource(
-          connection, server.address(), first(connection, sql, feedbackSlot).isPresent());
+          connection, server, server.address(), first(connection, sql, feedbackSlot).isPresent());
     } catch (SQLException e) {
       connection.close();
       throw e;

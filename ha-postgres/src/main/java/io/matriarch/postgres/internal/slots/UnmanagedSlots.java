@@ -4,7 +4,6 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.postgres.internal.instance.Instance;
 import io.matriarch.postgres.internal.parameters.SlotSettings;
 import io.matriarch.postgres.internal.parameters.SlotSettings.Logical;
-import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -18,15 +17,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Watches the replication slots that the agent does not manage and that are not in {@code
  * ignore_slots}. Reports abandoned slots, and drops unused ones if {@code drop_unmanaged_slots} is
- * set. When the node joins a standby cluster, this class also drops the logical slots that the node
- * had as a primary or as copies. Thread safe.
+ * set. Thread safe.
  */
 final class UnmanagedSlots {
   private static final Logger LOG = LoggerFactory.getLogger(UnmanagedSlots.class);
@@ -89,34 +86,22 @@ final class UnmanagedSlots {
 
   /**
    * Checks all slots once, and drops those that are due. Returns an error message for each slot
-   * that could not be dropped.
+   * that could not be dropped. An undeclared logical slot is watched on the primary, and its copies
+   * share its fate.
    */
-  synchronized List<String> review(Set<String> managed, MonoTime deadline)
-      throws SQLException, IOException {
+  synchronized List<String> review(Set<String> managed, Set<String> copies, MonoTime deadline)
+      throws SQLException {
     SlotSettings settings = instance.settings().slots();
-    boolean standby = instance.settings().standby().isPresent();
-    Set<String> former = instance.data().formerSlots();
-    Set<String> remaining = new TreeSet<>();
     List<String> failures = new ArrayList<>();
     Map<String, Idle> seen = new HashMap<>();
     for (Slot slot : instance.admin().call(deadline, UnmanagedSlots::read)) {
       if (settings.listsAsIgnored(slot.name(), slot.logical()) || isSynchronized(slot)) {
         continue;
       }
-      boolean logical = slot.logical().isPresent();
-      // A slot from the node's former role is not left over if a consumer uses it on this replica.
-      boolean leftOver =
-          logical && former.contains(slot.name()) && (droppable(slot) || !slot.onReplica());
-      if (leftOver) {
-        remaining.add(slot.name());
-      }
-      if (leftOver && standby && slot.onReplica() && !settings.paused()) {
-        drop(slot, "this node has joined a standby cluster", deadline)
-            .ifPresentOrElse(failures::add, () -> remaining.remove(slot.name()));
-      } else if (!managed.contains(slot.name()) || (standby && logical)) {
+      if (!managed.contains(slot.name()) && !(slot.onReplica() && copies.contains(slot.name()))) {
         Idle state = idle(slot);
         if (isDue(state, settings)) {
-          drop(slot, "drop_unmanaged_slots is set", deadline).ifPresent(failures::add);
+          drop(slot, deadline).ifPresent(failures::add);
         } else {
           seen.put(slot.name(), state);
         }
@@ -124,7 +109,6 @@ final class UnmanagedSlots {
     }
     idle = seen;
     report(settings);
-    instance.data().setFormerSlots(remaining);
     return failures;
   }
 
@@ -201,14 +185,14 @@ final class UnmanagedSlots {
     }
   }
 
-  private Optional<String> drop(Slot slot, String why, MonoTime deadline) {
+  private Optional<String> drop(Slot slot, MonoTime deadline) {
     try {
       instance
           .admin()
           .call(
               deadline,
               server -> LogicalSlots.first(server, SlotStep.Kind.DROP.sql(), slot.name()));
-      LOG.info("replication slot {}: dropped, because {}", slot.name(), why);
+      LOG.info("replication slot {}: dropped, because drop_unmanaged_slots is set", slot.name());
       return Optional.empty();
     } catch (SQLException e) {
       return Optional.of(slot.name() + ": " + e.getMessage());

@@ -324,7 +324,7 @@ final class Forecast {
         && seen.leader()
             .filter(m -> m.someCommitAlone() && !commitsAlone(m).orElseThrow())
             .isPresent()) {
-      return ", and commits of roles or databases that turn synchronous_commit off may be lost";
+      return ", and commits of roles, databases or subscriptions that turn synchronous_commit off may be lost";
     }
     return losesCommits().orElseThrow()
         ? ", and commits that it has not received are lost"

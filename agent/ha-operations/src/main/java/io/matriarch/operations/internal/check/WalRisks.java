@@ -89,7 +89,7 @@ final class WalRisks extends Risks {
         (slot, on) ->
             "The slot %s would not survive a failover to %s."
                 .formatted(slot, Words.names(on, "or")),
-        "To keep the slot across failovers, add it to slots in the dynamic configuration. To dismiss the finding, add it to ignore_slots.");
+        "For a logical slot, the log of that member says what its copy waits for. Add a physical slot to slots in the dynamic configuration. To dismiss the finding, add it to ignore_slots.");
   }
 
   private static boolean holdsWal(MemberFacts member, Slot slot) {

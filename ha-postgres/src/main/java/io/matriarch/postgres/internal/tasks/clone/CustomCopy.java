@@ -68,7 +68,7 @@ final class CustomCopy {
               source.flatMap(from -> instance.connections().show(from, SourceArchive.PARAMETER)),
               instance.settings(),
               instance.data());
-      instance.data().becomeReplica();
+      instance.data().createStandbySignal();
       done = true;
       return old;
     } catch (IOException e) {

@@ -359,7 +359,7 @@ public final class StartTask {
   private void signalFile(boolean asReplica) throws ResourceException {
     try {
       if (asReplica) {
-        instance.data().becomeReplica();
+        instance.data().createStandbySignal();
       } else {
         instance.data().removeStandbySignal();
       }

@@ -277,7 +277,7 @@ public final class RewindTask {
   private void becomeReplica(FollowRequest request, EffectiveSettings settings, int major)
       throws ResourceException, InterruptedException {
     try {
-      instance.data().becomeReplica();
+      instance.data().createStandbySignal();
     } catch (IOException e) {
       throw new ResourceException("cannot write standby.signal: " + e.getMessage(), e);
     }

@@ -93,6 +93,7 @@ public final class Inspection {
            , CASE current_setting('ssl') WHEN 'on' THEN current_setting('ssl_cert_file') END
            , EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) AS setting
                       WHERE setting ~* '^synchronous_commit=(off|local|false|no|0)$')
+             OR EXISTS (SELECT FROM pg_subscription WHERE subsynccommit ~* '^(off|local|false|no|0)$')
            , CASE WHEN current_setting('archive_mode') = 'on' AND NOT pg_is_in_recovery()
              THEN pg_size_bytes(current_setting('wal_segment_size'))
                   * (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name ~ '^[0-9A-F]{24}.ready$')
