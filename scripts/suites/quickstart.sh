@@ -4,7 +4,7 @@
 shows_cluster() {
   [ "$(grep -Ec '\| +(\+ )?node[123] ' <<<"$1")" -eq 3 ] &&
     [ "$(grep -Ec '\| Leader +\| running ' <<<"$1")" -eq 1 ] &&
-    [ "$(grep -Ec '\| (Replica|Sync Standby) +\| (running|streaming) ' <<<"$1")" -eq 2 ]
+    [ "$(grep -Ec '\| (Replica|Sync Standby|Quorum Standby) +\| (running|streaming) ' <<<"$1")" -eq 2 ]
 }
 
 # patronictl_check PATRONICTL CONFIG: asks for a while, since a node's record is as old as loop_wait.

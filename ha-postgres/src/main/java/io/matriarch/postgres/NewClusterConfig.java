@@ -99,7 +99,8 @@ final class NewClusterConfig {
    * @throws IllegalArgumentException a value that could not be used as it stands
    */
   String toJson(PostgresConfig server) {
-    Map<String, Object> complete = new LinkedHashMap<>(document);
+    // The document may be a copy from another cluster, whose members do not count here.
+    Map<String, Object> complete = MajorityKeys.reset(document);
     if (!replaced) {
       NewClusterDefaults.complete(complete);
     } else if (!choosesAnotherReplication(server)) {

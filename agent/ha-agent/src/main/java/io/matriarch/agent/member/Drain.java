@@ -5,6 +5,9 @@ import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.ClusterState;
 import io.matriarch.agent.client.Member;
 import io.matriarch.agent.client.Outcome;
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Tags;
 import io.matriarch.postgres.PostgresNode;
@@ -64,8 +67,13 @@ record Drain(PostgresNode node, ClusterClient client) {
       if (others == 0) {
         return Optional.of("no other member leads or streams; add a member first");
       }
-      if (others == 1 && cluster.config().synchronous().strict()) {
-        return Optional.of("strict mode would block all commits; add a member first");
+      // A drain may lower the majority, but must not leave a strict cluster with a single database.
+      ClusterConfig after =
+          others == 1 ? cluster.config() : MajorityKeys.without(cluster.config(), self.value());
+      Optional<String> blocked =
+          BlockedCommits.warning(after, others - 1, "until you start or add a member");
+      if (blocked.isPresent()) {
+        return blocked;
       }
       node.changeTags(
           tags -> {

@@ -417,6 +417,36 @@ class CheckTest {
   }
 
   @TestFactory
+  Stream<DynamicTest> majority() {
+    return Stream.of(
+        row("", c -> c.majority(new String[3])),
+        row("", c -> c.majority(new String[4])),
+        row("", c -> c.majority(new String[5])),
+        row("", c -> c.majority(new String[7])),
+        row("", c -> c.majority("north", "south", "west", "north", "south")),
+        row("WARNING commits-on-one-disk []", c -> c.mayAdviseMajority = true),
+        row("", c -> c.strict().mayAdviseMajority = true),
+        says(
+            "edit-config -s synchronous_mode=quorum -s synchronous_majority=true.",
+            c -> c.synchronous("on", 0, "b").mayAdviseMajority = true),
+        says(
+            "edit-config -s synchronous_mode_strict=null.",
+            c ->
+                c.majority(new String[3]).keys.config =
+                    c.keys.config.replaceFirst("strict\":true", "strict\":false")),
+        says(
+            "edit-config -s majority.members.e=false",
+            c -> {
+              c.majority(new String[5]).nodes.remove("e");
+              c.builtIn = Optional.empty();
+            }),
+        says("no site has half of them", c -> c.majority("north", "north", "south", "south")),
+        says(
+            "-s synchronous_mode_strict=false",
+            c -> c.majority(new String[3]).a.status.put("commits_blocked", true)));
+  }
+
+  @TestFactory
   Stream<DynamicTest> needs() {
     String none = "CRITICAL no-candidate [], ";
     return Stream.of(

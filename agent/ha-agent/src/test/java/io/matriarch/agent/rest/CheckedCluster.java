@@ -3,6 +3,8 @@ package io.matriarch.agent.rest;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.config.Majority;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** The answers of a healthy cluster, for tests to spoil: a leads, b and c stream. */
@@ -140,6 +143,7 @@ final class CheckedCluster {
   Optional<StoreServers> store = Optional.of(StoreServers.of(3));
   Optional<Map<String, Object>> builtIn = Optional.of(Map.of());
   List<NodeName> missing = List.of();
+  boolean mayAdviseMajority;
   LeaderBeacon beacon = LeaderBeacon.EMPTY.withPosition(END);
 
   /** With everything confirmed up to 100 bytes before the end. */
@@ -175,6 +179,19 @@ final class CheckedCluster {
     return this;
   }
 
+  /** A healthy cluster with default settings, and with one member in each of these sites. */
+  CheckedCluster majority(String... sites) {
+    sites(sites);
+    Majority majority = new Majority(new TreeSet<>(nodes.keySet()), new TreeSet<>());
+    List<String> replicas = nodes.keySet().stream().skip(1).toList();
+    synchronous("quorum", replicas.size() - majority.confirmations(), String.join(",", replicas));
+    a.status.put("replication", List.of(Map.of("sync_state", "quorum")));
+    Map<String, Object> config = new LinkedHashMap<>();
+    MajorityKeys.addDefault(config);
+    keys.config = Json.compact(MajorityKeys.with(config, majority));
+    return this;
+  }
+
   void closed(String from, String to, boolean election) {
     Map<String, Object> link =
         Map.of("nodes", List.of(from, to), "text", "A port is closed", "election", election);
@@ -206,6 +223,12 @@ final class CheckedCluster {
           members.add(
               new MemberFacts(member, MemberStatusCodec.decode(member, node.status), node.facts));
         });
+    // Most tests are about other findings, so their cluster has declined the majority rule.
+    if (!mayAdviseMajority && !keys.config.contains("synchronous_majority")) {
+      Map<String, Object> config = new LinkedHashMap<>(Json.object(keys.config).orElseThrow());
+      config.put("synchronous_majority", false);
+      keys.config = Json.compact(config);
+    }
     NodeStatus status = keys.build();
     Optional<ClusterView> view =
         status

@@ -2,11 +2,14 @@ package io.matriarch.server.setup;
 
 import static io.matriarch.server.setup.NewNode.below;
 
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.internal.shared.backup.BackupSchedule;
 import io.matriarch.core.internal.shared.backup.RestorePoint;
 import io.matriarch.core.internal.shared.backup.RestoreTarget;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import io.matriarch.core.internal.shared.config.Values;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
@@ -212,7 +215,9 @@ final class FromBackup {
    */
   static Map<String, Object> configuration(
       Map<String, Object> found, String original, String cluster, String stanza, boolean replaces) {
-    Map<String, Object> dynamic = new LinkedHashMap<>(found);
+    Map<String, Object> dynamic = MajorityKeys.reset(found);
+    // Without this key, the new cluster would get the default instead of the original's mode.
+    dynamic.putIfAbsent("synchronous_mode", false);
     Stream.of("pause", "archive_gap_dismissed", ConfigChange.RUN_KEY, ConfigChange.UPGRADE_KEY)
         .forEach(dynamic::remove);
     boolean owned = original.equals(dynamic.remove("archive_owner"));
@@ -507,9 +512,9 @@ final class FromBackup {
         lines.add(
             "If applications use matriarch connect, run matriarch invite NAME again, and run the command that it prints on their machines.");
       }
-      if (Section.ofYaml(dynamic).flag("synchronous_mode_strict").orElse(false)) {
-        lines.add("In strict mode, commits wait until a second node has joined.");
-      }
+      BlockedCommits.warning(
+              ClusterConfig.parse(Json.compact(dynamic)), 0, "until a second node has joined")
+          .ifPresent(lines::add);
       lines.add(
           !replaces()
               ? "The copy has no backups, callbacks or running subscriptions. For backups, set backup.stanza to a new name."

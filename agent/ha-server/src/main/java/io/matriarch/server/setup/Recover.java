@@ -1,5 +1,8 @@
 package io.matriarch.server.setup;
 
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
+import io.matriarch.postgres.internal.predecessor.DynamicConfigCache;
 import io.matriarch.server.store.LocalNode;
 import io.matriarch.server.store.OwnStore;
 import io.matriarch.server.store.Refusal;
@@ -59,6 +62,11 @@ final class Recover implements Callable<Integer> {
         If the primary's machine has survived, run this command there instead.\
         """
             .formatted(node));
+    new DynamicConfigCache(node.database())
+        .read()
+        .map(ClusterConfig::parse)
+        .flatMap(config -> BlockedCommits.warning(config, 0, "until other nodes have joined"))
+        .ifPresent(Console::say);
     Console.confirm(force);
     if (!force) {
       requireNoMajority(store);
@@ -90,7 +98,7 @@ final class Recover implements Callable<Integer> {
 
           %s
 
-        The last primary accepts writes again automatically. If that primary is lost, fail over to the most advanced
+        The last primary becomes the leader again automatically. If that primary is lost, fail over to the most advanced
         member in matriarchctl list. Any commits that this member lacks are then lost:
 
           %s failover --candidate %s

@@ -1,6 +1,10 @@
 package io.matriarch.server.setup;
 
 import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import io.matriarch.server.store.AdminPort;
 import io.matriarch.server.store.KeyReplacement;
 import io.matriarch.server.store.Keys;
@@ -18,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.yaml.snakeyaml.Yaml;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -145,6 +151,7 @@ final class Store implements Callable<Integer> {
               + " there is no automatic failover; join another node first, or add --force");
     }
     HostPort contact = left.get(0).listen();
+    stopCounting(node, name, left);
     AdminPort.ask(contact, keys, Map.of("request", "remove", "name", name), AdminPort.PATIENCE);
     Console.say(
         name
@@ -153,6 +160,44 @@ final class Store implements Callable<Integer> {
       forget(node, name, contact);
     }
     Survey.attempt(node.store()).ifPresent(after -> Console.say(after.verdict()));
+  }
+
+  /**
+   * Removes the node from the majority rule. This comes before its server stops, so that no commit
+   * waits for it.
+   *
+   * @param left the other nodes that run
+   */
+  private static void stopCounting(LocalNode node, String name, List<Membership.Node> left)
+      throws IOException, InterruptedException {
+    try {
+      Object document = new Yaml().load(ctl(node, "show-config"));
+      ClusterConfig config =
+          ClusterConfig.parse(Json.compact(Json.asObject(document).orElse(Map.of())));
+      long replicas = left.stream().filter(other -> !other.witness()).count() - 1;
+      BlockedCommits.warning(
+              MajorityKeys.without(config, name), replicas, "until more replicas stream")
+          .ifPresent(Console::say);
+      if (config.majority().filter(rule -> rule.members().contains(name)).isPresent()) {
+        ctl(node, "edit-config", "--force", "-s", "majority.members." + name + "=false");
+      }
+    } catch (Refusal failed) {
+      // A damaged cluster must not keep the operator from removing a node.
+      Console.say(
+          "%s may still count for the majority rule; see matriarchctl check. %s"
+              .formatted(name, failed.getMessage()));
+    }
+  }
+
+  private static String ctl(LocalNode node, String command, String... options)
+      throws IOException, InterruptedException {
+    String file = node.file().toString();
+    return Programs.run(
+        Stream.concat(
+                Stream.of(
+                    Programs.own("matriarchctl"), "-c", file, command, node.cluster().scope()),
+                Stream.of(options))
+            .toArray(String[]::new));
   }
 
   @Command(
@@ -222,7 +267,6 @@ final class Store implements Callable<Integer> {
                 ? Optional.empty()
                 : Optional.of("the agent of " + name + " is still listed"),
         "stop it, and run matriarchctl reload " + scope);
-    Programs.run(
-        Programs.own("matriarchctl"), "-c", node.file().toString(), "reload", scope, "--force");
+    ctl(node, "reload", "--force");
   }
 }

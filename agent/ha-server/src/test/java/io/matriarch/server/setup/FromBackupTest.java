@@ -36,6 +36,20 @@ class FromBackupTest {
   }
 
   @Test
+  void theOriginalsMembersDoNotCountForTheMajority() {
+    Map<String, Object> found =
+        json(
+            """
+            {"synchronous_mode": "quorum", "synchronous_majority": true, "synchronous_mode_strict": true,
+             "majority": {"members": {"a": true, "b": true, "c": true},
+                          "applied": {"synchronous_mode_strict": true}}}
+            """);
+
+    assertThat(FromBackup.configuration(found, "demo", "demo", "demo", true))
+        .containsOnlyKeys("synchronous_mode", "synchronous_majority");
+  }
+
+  @Test
   void aReplacementInheritsNoPermissionThatItsOriginalLacked() {
     assertThat(FromBackup.configuration(FOUND, "other", "demo", "other", true))
         .doesNotContainKey("archive_owner");

@@ -104,6 +104,24 @@ class MemberLifeTest {
   }
 
   @Test
+  void drainingOneOfThreeMembersEndsTheMajorityRule() throws Exception {
+    PostgresMember first = start(member("first"));
+    first.awaitReady(SOON);
+    PostgresMember second = start(member("second"));
+    PostgresMember third = start(member("third"));
+    await().atMost(SOON).until(() -> first.cluster().read().config().fewestConfirmations() == 1);
+    second.awaitReady(SOON);
+
+    third.drain(SOON);
+    third.destroy();
+    await().atMost(SOON).until(() -> first.cluster().read().config().fewestConfirmations() == 0);
+    second.close();
+
+    assertThat(ask(first.adminConnection("shop"), "INSERT INTO orders VALUES (2) RETURNING id"))
+        .isEqualTo("2");
+  }
+
+  @Test
   void aReplicaThatIsReadyTakesOverWhenThePrimaryIsClosedAtOnce() throws Exception {
     PostgresMember first = start(member("first"));
     first.awaitReady(SOON);

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PostgresMemberTest {
   private static final Duration SOON = Duration.ofSeconds(90);
   private static final Duration VETO_TIMEOUT = Duration.ofSeconds(10);
-  private static final SynchronousReplication DEFAULT_MODE = SynchronousReplication.on(1);
+  private static final SynchronousReplication ON = SynchronousReplication.on(1);
 
   @TempDir Path folder;
   private TestingServer zookeeper;
@@ -79,7 +79,7 @@ class PostgresMemberTest {
     PostgresMember first = startPrimary(member("node1"));
     PostgresMember vetoed =
         start(member("node2").promotionVeto(VETO_TIMEOUT, () -> Optional.of("the cache is cold")));
-    first.cluster().awaitSynchronousReplication(DEFAULT_MODE, SOON);
+    first.cluster().awaitSynchronousReplication(ON, SOON);
     PostgresMember third = start(member("node3"));
     third.awaitRole(Role.REPLICA, SOON);
     await().atMost(SOON).until(() -> streaming("node1") == 2);
@@ -107,7 +107,7 @@ class PostgresMemberTest {
     AtomicReference<Optional<String>> reason = new AtomicReference<>(Optional.of("not yet"));
     PostgresMember first = startPrimary(member("node1").ttl(Duration.ofSeconds(10)));
     PostgresMember second = start(member("node2").promotionVeto(VETO_TIMEOUT, reason::get));
-    first.cluster().awaitSynchronousReplication(DEFAULT_MODE, SOON);
+    first.cluster().awaitSynchronousReplication(ON, SOON);
     ask("node1", "CREATE TABLE orders AS SELECT 1 AS id; SELECT 1");
 
     await()
@@ -146,7 +146,7 @@ class PostgresMemberTest {
     PostgresMember first = startPrimary(secured.apply(member("node1")));
     start(secured.apply(member("node2")));
     ClusterClient cluster = first.cluster();
-    cluster.awaitSynchronousReplication(DEFAULT_MODE, SOON);
+    cluster.awaitSynchronousReplication(ON, SOON);
     PostgresMember third = start(secured.apply(member("node3")));
     await().atMost(SOON).until(() -> streaming("node1") == 2);
 
@@ -244,6 +244,7 @@ class PostgresMemberTest {
         .replication("replicator", "repl-secret")
         // With the defaults, a stall of the machine would cause a failover.
         .ttl(Duration.ofSeconds(30))
+        .synchronousReplication(ON)
         .node(node -> node.fastFailover(false));
   }
 

@@ -222,6 +222,9 @@ public final class UpgradeWriter implements WritePlanner {
     if (standbys.isEmpty() && upgrade.needsStandby(s.state().config())) {
       return run.abandoned("no synchronous standby was upgraded" + reasons);
     }
+    if (standbys.size() < s.state().config().fewestConfirmations()) {
+      return run.abandoned("too few synchronous standbys were upgraded" + reasons);
+    }
     if (!upgrade.allowNoReplica()
         && !upgrade.replicas().isEmpty()
         && upgrade.replicas().stream().noneMatch(upgrade::hasNewCopy)) {

@@ -146,7 +146,7 @@ final class Demonstration {
 
   private boolean hasSynchronousStandby() throws InterruptedException {
     for (DemoNode node : cluster.nodes()) {
-      if (node.rest().isOk("/sync")) {
+      if (node.rest().isOk("/quorum")) {
         return true;
       }
     }

@@ -186,7 +186,7 @@ final class BackedUpCluster {
                     .rest()
                     .send("GET", "/cluster", "")
                     .body()
-                    .matches("(?s)(?=.*sync_standby)(.*\"streaming\"){2}.*"));
+                    .matches("(?s)(?=.*quorum_standby)(.*\"streaming\"){2}.*"));
   }
 
   /** Waits until {@code check} finds nothing to warn about. */

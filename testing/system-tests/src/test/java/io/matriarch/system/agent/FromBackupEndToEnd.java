@@ -145,7 +145,7 @@ class FromBackupEndToEnd {
     Node second = new Node("second");
     second.setUp(BuiltInStore.joinArguments(said));
     second.start();
-    heir.await("SELECT sync_state FROM pg_stat_replication WHERE replay_lsn IS NOT NULL", "sync");
+    heir.await("SELECT sync_state FROM pg_stat_replication WHERE replay_lsn IS NOT NULL", "quorum");
     heir.sql("INSERT INTO orders VALUES (4)");
     second.await(ORDERS, "1,2,3,4");
     assertThat(heir.ordersAt("latest")).isEqualTo("1,2,3,4");

@@ -151,6 +151,7 @@ class CheckEndToEnd {
   }
 
   private void makeRisks() throws Exception {
+    MixedCluster.patch(leader, "{\"synchronous_majority\": false}");
     MixedCluster.patch(leader, "{\"synchronous_mode\": true, \"archive_keep_size\": \"48MB\"}");
     MixedCluster.patch(leader, archiveCommand("false " + PASSWORD));
     sql(

@@ -9,6 +9,7 @@ import io.matriarch.cli.CtlException;
 import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
 import io.matriarch.core.internal.shared.config.Values;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
@@ -176,6 +177,33 @@ public record Cluster(String name, OptionalInt group, ClusterClient client, Clus
         && record.native_()
         && record.role() == Role.PRIMARY
         && record.state() == RunState.RUNNING;
+  }
+
+  /** Returns a warning if commits would wait because these replicas stop streaming. */
+  public Optional<String> blockedWithout(List<Member> away) {
+    List<String> names =
+        away.stream().filter(Member::isStreaming).map(it -> it.name().value()).toList();
+    return leader()
+        .filter(_ -> !names.isEmpty())
+        .flatMap(
+            it -> blocked(it, names, "until " + String.join(" or ", names) + " streams again"));
+  }
+
+  /** Returns a warning if commits would wait after this member has become the primary. */
+  public Optional<String> blockedOn(Member primary) {
+    return blocked(primary, List.of(), "on " + primary.name() + " until more replicas stream");
+  }
+
+  private Optional<String> blocked(Member primary, List<String> away, String when) {
+    List<MemberRecord> replicas =
+        members().stream()
+            .filter(it -> !it.name().equals(primary.name()) && !away.contains(it.name().value()))
+            .filter(it -> it.state() == RunState.RUNNING && !isDeposed(it))
+            .filter(it -> it.isStreaming() || it.isLeader() || leaderName().isEmpty())
+            .map(Cluster::published)
+            .toList();
+    long confirmers = BlockedCommits.confirmers(state.config(), primary.site(), replicas);
+    return BlockedCommits.warning(state.config(), confirmers, when).map("Warning: "::concat);
   }
 
   public boolean isSynchronous() {

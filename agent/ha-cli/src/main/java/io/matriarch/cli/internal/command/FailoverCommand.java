@@ -46,6 +46,7 @@ final class FailoverCommand implements Runnable {
               "Warning: this command does not stop a former primary that still runs. Make sure that it is down, or there will be two primaries.");
     }
     to.flatMap(cluster::member).ifPresent(candidate -> accept(cluster, candidate));
+    to.flatMap(cluster::member).flatMap(cluster::blockedOn).ifPresent(session.terminal()::error);
     dialog.confirm(cluster, Optional.empty());
     new Move(ACTION, Optional.empty(), to, Optional.empty(), Optional.empty(), stopped.members())
         .carryOut(session, cluster);

@@ -84,6 +84,7 @@ final class ReinitCommand implements Runnable {
     Cluster cluster = session.read(scope, group.named());
     MemberChoice choice = new MemberChoice(session, cluster, ACTION, force);
     List<Member> chosen = choice.chooseReplicas(members);
+    cluster.blockedWithout(chosen).ifPresent(session.terminal()::error);
     choice.confirm(chosen, Optional.empty());
     MemberRequests requests = new MemberRequests(session, ACTION);
     List<Member> begun = new ArrayList<>();

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -106,6 +107,9 @@ final class RestartCommand implements Runnable {
     MemberChoice choice = new MemberChoice(session, cluster, ACTION, options.force());
     List<Member> chosen = choice.choose(members, options.role());
     Optional<OffsetDateTime> at = TimeText.parse(when(), session.clock());
+    // Scheduled restarts happen at the same time, and all others one after another.
+    (at.isPresent() ? Stream.of(chosen) : chosen.stream().map(List::of))
+        .forEach(away -> cluster.blockedWithout(away).ifPresent(session.terminal()::error));
     choice.confirm(chosen, at);
     if (any) {
       chosen = List.of(chosen.get(ThreadLocalRandom.current().nextInt(chosen.size())));

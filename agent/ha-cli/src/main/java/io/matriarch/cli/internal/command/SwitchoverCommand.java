@@ -65,6 +65,7 @@ final class SwitchoverCommand implements Runnable {
     }
     dialog.warnOfLostSlots(cluster, to);
     SwitchoverDialog.warnOfLostRows(session.terminal(), cluster);
+    to.flatMap(cluster::member).flatMap(cluster::blockedOn).ifPresent(session.terminal()::error);
     dialog.confirm(cluster, at);
     new Move(ACTION, Optional.of(from), to, site, at, Set.of()).carryOut(session, cluster);
   }

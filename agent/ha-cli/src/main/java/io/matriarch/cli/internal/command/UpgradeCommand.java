@@ -7,6 +7,7 @@ import io.matriarch.agent.client.MajorUpgrade.State;
 import io.matriarch.agent.client.Outcome;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.internal.cluster.Cluster;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.settings.ValueText;
 import java.util.ArrayList;
@@ -184,6 +185,9 @@ final class UpgradeCommand implements Runnable {
       session
           .terminal()
           .line("A rollback permanently loses every write on the new version" + amount + ".");
+      BlockedCommits.warning(
+              cluster.state().config(), 0, "after a rollback until replicas are cloned")
+          .ifPresent(session.terminal()::line);
       confirm("Roll back to the old version?");
       List<String> notes = afterGoingBack(cluster);
       Outcomes.require(client.takeUpgradeBack(confirmedStopped.members()));

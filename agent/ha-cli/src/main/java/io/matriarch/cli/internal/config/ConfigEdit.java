@@ -55,7 +55,9 @@ public final class ConfigEdit {
       return put(document, path, parameter(key, parameter.group(2), text));
     }
     Object value = COMMAND.matcher(key).matches() ? command(key, text) : YamlText.read(key, text);
-    return put(document, List.of(key.split("\\.")), value);
+    // The name of a member may contain dots.
+    int parts = key.startsWith("majority.members.") ? 3 : 0;
+    return put(document, List.of(key.split("\\.", parts)), value);
   }
 
   /** A single word is read as in a file, so that a number stays a number. */

@@ -2,6 +2,7 @@ package io.matriarch.cli.internal.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.testkit.store.StoreKeys;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +25,19 @@ class RestartCommandTest {
         .isEqualTo("Error: the restart of pg1 is not done; not restarted: pg2, pg0\n");
     assertThat(batman.api(0).requests()).isEmpty();
     assertThat(batman.api(2).requests()).isEmpty();
+  }
+
+  @Test
+  void a_restart_that_would_block_commits_says_so_first() {
+    batman.write(StoreKeys.CONFIG, "{\"synchronous_mode\":true,\"synchronous_mode_strict\":true}");
+    batman.allAnswer(RESTART, 200, "restarted successfully");
+    assertThat(run(0, "restart", "batman", "pg1", "--force").errors()).isEmpty();
+
+    batman.member(
+        "pg2", batman.replica(2, RecordedMembers.POSITION, ",\"tags\":{\"nosync\":true}"));
+
+    assertThat(run(0, "restart", "batman", "pg1", "--force").errors())
+        .contains("Commits would wait until pg1 streams again", "synchronous_mode_strict=false");
   }
 
   @Test

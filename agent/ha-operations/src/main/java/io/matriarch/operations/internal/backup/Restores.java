@@ -5,6 +5,7 @@ import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.internal.shared.backup.RestorePoint;
 import io.matriarch.core.internal.shared.backup.RestoreTarget;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
 import io.matriarch.core.internal.shared.upgrade.Restore;
 import io.matriarch.core.internal.shared.upgrade.RestoreChange;
 import io.matriarch.core.internal.shared.upgrade.UpgradeChange;
@@ -226,13 +227,12 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
         .self()
         .attribute("logical_slots")
         .ifPresent(names -> lines.add("These logical slots will be gone: " + names));
-    if (status.config().synchronous().strict()) {
-      lines.add(
-          "In strict mode, commits wait "
-              + (view.members().size() > 2 && !restore.isAlone()
-                  ? "until a replica has followed."
-                  : "until you finish, since no other replica is left."));
-    }
+    int followers = restore.isAlone() ? 0 : view.members().size() - 2;
+    String until =
+        followers >= status.config().fewestConfirmations()
+            ? "after the promotion until replicas have followed"
+            : "after the promotion until you finish";
+    BlockedCommits.warning(status.config(), 0, until).ifPresent(line -> lines.add(line + "."));
     roster.note(view);
     roster
         .missing()

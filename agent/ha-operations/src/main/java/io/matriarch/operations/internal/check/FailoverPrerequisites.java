@@ -348,12 +348,12 @@ final class FailoverPrerequisites {
     if (seen.synchronous()) {
       require(
           candidate,
-          seen.config().synchronous().strict() ? 1 : 0,
+          seen.config().fewestConfirmations(),
           left.stream().filter(one -> !one.published().tags().nosync()).toList(),
           seen.upgrade().isPresent()
               ? "Run matriarchctl %s --finish, so that the replica that was kept for a rollback can replicate again."
                   .formatted(seen.upgrade().get().command())
-              : "Strict mode needs a third member that can replicate from the new primary and does not have the tag nosync.");
+              : "Start, repair or add a member that can replicate from the new primary and does not have the tag nosync. Otherwise strict mode blocks commits after a failover.");
       return;
     }
     SyncStandbys named = candidate.standbysAsPrimary();

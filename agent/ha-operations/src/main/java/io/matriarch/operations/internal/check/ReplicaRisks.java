@@ -3,9 +3,20 @@ package io.matriarch.operations.internal.check;
 import static io.matriarch.agent.client.Assessment.Status.WARNING;
 
 import io.matriarch.agent.client.Assessment.Finding;
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.config.Majority;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
+import io.matriarch.core.internal.shared.config.Values;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Signal;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -15,9 +26,54 @@ final class ReplicaRisks extends Risks {
     super(basis);
   }
 
+  /** Reports three or more databases that may still acknowledge a commit with one copy. */
+  private void oneDisk() {
+    MemberFacts leader = seen.leader().orElse(null);
+    ClusterConfig config = seen.config();
+    Map<String, Object> keys = Json.object(config.text()).orElse(Map.of());
+    if (leader == null
+        || config.fewestConfirmations() > 0
+        || seen.standbyCluster()
+        || seen.ownResource()
+        || !Values.bool(keys.get(MajorityKeys.ENABLED)).orElse(true)
+        || (!seen.synchronous() && leader.standbysAsPrimary().count() > 0)
+        || !seen.members().stream().allMatch(m -> m.published().native_())) {
+      return;
+    }
+    List<MemberRecord> replicas = seen.replicas().stream().map(MemberFacts::published).toList();
+    List<String> settings = new ArrayList<>();
+    if (config.majority().isEmpty()) {
+      settings.addAll(List.of("synchronous_mode=quorum", MajorityKeys.ENABLED + "=true"));
+    }
+    Stream.of(MajorityKeys.STRICT, MajorityKeys.COUNT)
+        .filter(key -> MajorityKeys.isExplicit(keys, key))
+        .forEach(key -> settings.add(key + "=null"));
+    cluster(
+        "commits-on-one-disk",
+        WARNING,
+        !settings.isEmpty()
+            && BlockedCommits.confirmers(config, leader.published().site(), replicas) >= 2,
+        "The cluster has three or more databases, but may acknowledge a commit that is only on the primary's disk.",
+        "To commit on a majority, run matriarchctl edit-config -s SETTINGS. To accept the risk instead, set synchronous_majority to false."
+            .replace("SETTINGS", String.join(" -s ", settings)));
+  }
+
   @Override
   void find() {
-    List<String> missing = seen.missing().stream().map(NodeName::value).sorted().toList();
+    oneDisk();
+    // The majority rule remembers its members, also after the agents have forgotten them.
+    SortedSet<String> counted =
+        new TreeSet<>(seen.config().majority().orElse(Majority.NONE).members());
+    seen.view().stream()
+        .flatMap(view -> view.members().keySet().stream())
+        .forEach(name -> counted.remove(name.value()));
+    List<String> missing =
+        Stream.concat(
+                seen.missing().stream().map(NodeName::value),
+                counted.stream().filter(_ -> seen.view().isPresent()))
+            .distinct()
+            .sorted()
+            .toList();
     if (!missing.isEmpty()) {
       boolean builtIn = seen.storeNodes().filter(nodes -> !nodes.members().isEmpty()).isPresent();
       findings.add(
@@ -30,9 +86,13 @@ final class ReplicaRisks extends Risks {
                   + " down, or cut off from the store.",
               builtIn
                   ? "Start each missing agent, or replace its machine. If a node is permanently gone, run matriarch store remove with its name."
-                  : "Start each missing agent. If a member is permanently gone, clear this finding with matriarchctl reload "
-                      + seen.cluster()
-                      + "."));
+                  : !counted.isEmpty()
+                      ? "Start each missing agent. If a member that counts for the majority rule is permanently gone, run matriarchctl edit-config -s majority.members.NAME=false, and then matriarchctl reload %s."
+                          .formatted(seen.cluster())
+                          .replace("NAME=", counted.first() + "=")
+                      : "Start each missing agent. If a member is permanently gone, clear this finding with matriarchctl reload "
+                          + seen.cluster()
+                          + "."));
     }
     Predicate<MemberFacts> follows =
         m ->

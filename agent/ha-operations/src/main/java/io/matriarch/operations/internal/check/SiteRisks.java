@@ -46,11 +46,22 @@ final class SiteRisks extends Risks {
           "If the site %s fails, the cluster stops accepting writes.".formatted(site),
           onlyHomeLeads && loss.site().equals(home)
               ? "Remove the tag nofailover from a member in another site, either now or after the site has failed."
-              : mayStayLocal
-                      || (rule == CrossSite.REMOTE_ONLY && seen.config().synchronous().strict())
-                  ? "Keep replicas streaming in other sites, and set synchronous_cross_site to prefer_remote."
-                  : "Keep enough replicas streaming in other sites.");
+              : tooFewLeft(site)
+                  ? "Spread the databases so that no site has half of them. Otherwise, after the site has failed, run matriarchctl edit-config -s synchronous_mode_strict=false."
+                  : mayStayLocal
+                          || (rule == CrossSite.REMOTE_ONLY && seen.config().synchronous().strict())
+                      ? "Keep replicas streaming in other sites, and set synchronous_cross_site to prefer_remote."
+                      : "Keep enough replicas streaming in other sites.");
     }
+  }
+
+  /** Whether the databases outside the site are too few for the majority rule. */
+  private boolean tooFewLeft(String site) {
+    return seen.config().majority().isPresent()
+        && seen.members().stream()
+                .filter(m -> !m.published().site().equals(Optional.of(site)))
+                .count()
+            <= seen.config().fewestConfirmations();
   }
 
   private void siteSettings() {

@@ -78,7 +78,7 @@ final class TakeOverRisks extends Risks {
         m -> seen.leads(m) && m.commitsBlocked(),
         "Commits on %s wait for a synchronous standby that does not stream.",
         seen.synchronous()
-            ? "Start or repair a replica. Run matriarchctl why to see what each replica is waiting for."
+            ? "Start or repair a replica. Run matriarchctl why to see what each replica is waiting for. To go on with one copy, run matriarchctl edit-config -s synchronous_mode_strict=false."
             : "Correct synchronous_standby_names, or start the standby that it names.");
 
     cluster(

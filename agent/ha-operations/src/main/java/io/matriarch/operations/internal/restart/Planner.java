@@ -3,6 +3,7 @@ package io.matriarch.operations.internal.restart;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Signal;
@@ -428,24 +429,26 @@ public final class Planner {
       return indispensable(replica);
     }
     List<Server> others = otherStandbys(replica);
-    if (replica.synchronous() && !others.isEmpty() && others.stream().noneMatch(Server::ready)) {
-      return waitFor(others.get(0));
+    List<Server> unready = others.stream().filter(other -> !other.ready()).toList();
+    if (replica.synchronous()
+        && !unready.isEmpty()
+        && others.size() - unready.size() < Math.max(1, cluster.config().fewestConfirmations())) {
+      return waitFor(unready.get(0));
     }
     return unsettled().orElse(new Step.Restart(replica.name()));
   }
 
   private boolean isIndispensable(Server replica) {
     return sync.mode() != Mode.OFF
-        && sync.strict()
         && (replica.synchronous() || cluster.mayConfirm(replica))
-        && otherStandbys(replica).isEmpty();
+        && otherStandbys(replica).size() < cluster.config().fewestConfirmations();
   }
 
-  private static Step indispensable(Server replica) {
+  private Step indispensable(Server replica) {
+    String when = "during the restart of " + replica.name();
     return new Step.Fail(
-        ("synchronous_mode_strict has no standby but %s, so commits would wait for its restart;"
-                + " add a member, or restart without --rolling")
-            .formatted(replica.name()));
+        BlockedCommits.warning(cluster.config(), 0, when).orElseThrow()
+            + ". Otherwise start or add a member, or restart without --rolling");
   }
 
   private List<Server> otherStandbys(Server replica) {

@@ -37,6 +37,22 @@ class PlannerTest {
           "{\"synchronous_mode\":\"quorum\",\"synchronous_mode_strict\":true}");
 
   @Test
+  void aRestartMustLeaveTheMajorityItsReplicas() {
+    String five =
+        """
+        {"synchronous_mode": "quorum", "synchronous_majority": true,
+         "synchronous_mode_strict": true, "synchronous_node_count": 2,
+         "majority": {"members": {"n1": true, "n2": true, "n3": true, "n4": true, "n5": true}}}
+        """;
+
+    assertThat(steps(changed(5, five))).last().asString().startsWith("switch over from n1");
+    assertThat(steps(changed(3, five)))
+        .last()
+        .asString()
+        .contains("2 replicas must confirm", "synchronous_mode_strict=false");
+  }
+
+  @Test
   void theLeadStaysInItsSite() {
     Model model = new Model(3, "{}");
     model.nodes.forEach(node -> node.site = Optional.of("north"));
@@ -106,7 +122,7 @@ class PlannerTest {
       } else {
         // A failover can bring a primary with the higher limit back.
         boolean undone = failover && end.contains("still has a pending restart for max_");
-        assertThat(undone || end.startsWith("synchronous_mode_strict has no standby but"))
+        assertThat(undone || end.startsWith("Commits would wait during the restart"))
             .as("seed %d: %s", seed, steps)
             .isTrue();
       }
@@ -265,7 +281,10 @@ class PlannerTest {
 
   @Test
   void strictModeCannotSpareItsOnlyStandby() {
-    assertThat(steps(changed(2, STRICT))).singleElement().asString().contains("no standby but n2");
+    assertThat(steps(changed(2, STRICT)))
+        .singleElement()
+        .asString()
+        .contains("wait during the restart of n2");
     assertThat(steps(changed(2, ON))).containsExactly("restart n2", "switch over from n1 to n2");
   }
 

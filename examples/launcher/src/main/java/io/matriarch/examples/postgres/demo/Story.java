@@ -45,8 +45,8 @@ final class Story {
       member.start();
     }
     Launcher primary = awaitWholeCluster();
-    await("the default mode to be stored", () -> !cluster.read().configDocument().isEmpty());
-    cluster.awaitSynchronousReplication(SynchronousReplication.on(1), LONGEST_WAIT);
+    await("the majority rule to begin", () -> cluster.read().config().fewestConfirmations() > 0);
+    cluster.awaitSynchronousReplication(cluster.synchronousReplication(), LONGEST_WAIT);
     sql(primary, "CREATE TABLE orders (id bigint PRIMARY KEY)");
     say("%s is the primary; its commits wait for one of the two replicas", primary.name());
 

@@ -129,18 +129,17 @@ public record ChangeJudge(
       lines.add(
           "standby_cluster: without it the standby leader is promoted; stop or demote the other cluster first, or both take writes");
     }
-    if (needsStandby(after)
-        && !needsStandby(before)
-        && streaming.values().stream().noneMatch(this::mayConfirm)) {
+    long confirmers = streaming.values().stream().filter(this::mayConfirm).count();
+    if (standbysNeeded(after) > Math.max(confirmers, standbysNeeded(before))) {
       lines.add(
-          "synchronous_mode_strict: ends all writes, since no replica streams that may be a synchronous standby; start one first");
+          "synchronous_mode_strict: ends all writes, since too few replicas stream that may be synchronous standbys; start one first");
     }
     lines.addAll(LocalKeys.warnings(change.before(), change.after()));
     return List.copyOf(lines);
   }
 
-  private static boolean needsStandby(ClusterConfig config) {
-    return config.synchronous().strict() && config.standbyCluster().isEmpty();
+  private static int standbysNeeded(ClusterConfig config) {
+    return config.standbyCluster().isEmpty() ? config.fewestConfirmations() : 0;
   }
 
   private boolean mayConfirm(Tags replica) {

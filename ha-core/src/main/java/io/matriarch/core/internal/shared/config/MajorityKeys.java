@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.shared.config;
 
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Majority;
 import io.matriarch.core.model.SyncStandbys;
@@ -8,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeSet;
 
 /**
  * Reads and writes the keys of the {@link Majority majority rule} in the dynamic configuration.
@@ -53,6 +55,17 @@ public final class MajorityKeys {
     Map<String, Object> members = new LinkedHashMap<>();
     names.forEach(name -> members.put(name, false));
     return Map.of(STATE, Map.of(MEMBERS, members));
+  }
+
+  /** {@return the configuration that the leader stores once this member no longer counts} */
+  public static ClusterConfig without(ClusterConfig config, String name) {
+    if (config.majority().isEmpty()) {
+      return config;
+    }
+    SortedSet<String> members = new TreeSet<>(config.majority().get().members());
+    members.remove(name);
+    Majority rest = new Majority(members, Majority.NONE.removed());
+    return ClusterConfig.parse(Json.compact(with(Json.object(config.text()).orElseThrow(), rest)));
   }
 
   /** {@return the document for a cluster that begins again with one database} */

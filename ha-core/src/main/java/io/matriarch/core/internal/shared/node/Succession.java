@@ -9,6 +9,7 @@ import io.matriarch.core.internal.election.ElectionDryRun;
 import io.matriarch.core.internal.election.SwitchoverPreflight;
 import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.peerlease.PeerLeases;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.LeaderRecord;
@@ -317,17 +318,11 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
     return view.sync().flatMap(document -> SyncCodec.decode(document.value()));
   }
 
-  /** Only strict mode needs a standby. A replica whose source is lost turns to the primary. */
   private static boolean commits(
       ClusterView view, ClusterConfig config, NodeName primary, List<MemberRecord> alive) {
     Optional<String> site = view.member(primary).flatMap(MemberRecord::site);
-    List<NodeName> replicas =
-        alive.stream().map(MemberRecord::name).filter(name -> !name.equals(primary)).toList();
-    return !config.synchronous().strict()
-        || alive.stream()
-            .filter(member -> replicas.contains(member.name()))
-            .filter(member -> !member.tags().nosync() && !member.tags().nostream())
-            .filter(member -> member.tags().replicatefrom().filter(replicas::contains).isEmpty())
-            .anyMatch(member -> config.synchronous().crossSite().admits(site, member.site()));
+    List<MemberRecord> replicas =
+        alive.stream().filter(member -> !member.name().equals(primary)).toList();
+    return BlockedCommits.confirmers(config, site, replicas) >= config.fewestConfirmations();
   }
 }

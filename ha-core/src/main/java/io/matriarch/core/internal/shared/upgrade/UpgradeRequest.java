@@ -4,6 +4,7 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.CrossSite;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
 import io.matriarch.core.internal.shared.operations.Operation;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
@@ -112,12 +113,18 @@ public record UpgradeRequest(
     }
     List<String> lines = new ArrayList<>(ofCluster(run, view));
     Upgrade upgrade = run.upgrade().orElseThrow();
-    if (upgrade.needsStandby(ClusterConfig.parse(view.config().orElseThrow().value()))
-        && upgrade.replicas().stream()
+    ClusterConfig config = ClusterConfig.parse(view.config().orElseThrow().value());
+    long confirmers =
+        upgrade.replicas().stream()
             .flatMap(name -> view.member(name).stream())
-            .noneMatch(UpgradeRequest::mayConfirm)) {
+            .filter(UpgradeRequest::mayConfirm)
+            .count();
+    if (upgrade.needsStandby(config) && confirmers == 0) {
       lines.add(
           "no upgraded replica could be a synchronous standby; name another spare, or add a member");
+    } else {
+      BlockedCommits.warning(config, confirmers, "on the new version until more replicas stream")
+          .ifPresent(lines::add);
     }
     if (version <= upgrade.from()) {
       lines.add(
