@@ -4,7 +4,6 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Majority;
 import io.matriarch.core.model.SyncStandbys;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,13 +47,6 @@ public final class MajorityKeys {
   /** {@return the leader's record in this document, whether or not the rule is enabled} */
   public static Majority read(Map<String, ?> document) {
     return new Majority(members(document, true), members(document, false));
-  }
-
-  /** {@return a patch with which these members no longer count} */
-  public static Map<String, Object> removal(Collection<String> names) {
-    Map<String, Object> members = new LinkedHashMap<>();
-    names.forEach(name -> members.put(name, false));
-    return Map.of(STATE, Map.of(MEMBERS, members));
   }
 
   /** {@return the configuration that the leader stores once this member no longer counts} */
