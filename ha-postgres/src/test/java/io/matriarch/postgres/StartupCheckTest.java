@@ -157,7 +157,7 @@ class StartupCheckTest {
   @DisplayName("is refused a name that PostgreSQL truncates, but only in synchronous mode")
   void aLongName() throws Exception {
     PostgresNodeBuilder member = member("n".repeat(64), "data", port);
-    member.buildChecked().close();
+    member.configuration("{\"synchronous_mode\": false}").buildChecked().close();
 
     assertThatThrownBy(member.configuration("{\"synchronous_mode\": true}")::buildChecked)
         .hasMessageContaining("is too long for a synchronous standby");

@@ -74,7 +74,7 @@ public final class MajorityWriter implements WritePlanner {
         members.add(name);
       }
     }
-    members.removeIf(before.removed()::contains);
+    before.removed().forEach(members::remove);
     for (String name : counted) {
       if (members.size() < counted.size()) {
         members.add(name);

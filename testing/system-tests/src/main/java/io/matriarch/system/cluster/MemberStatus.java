@@ -28,7 +28,8 @@ public record MemberStatus(
         number(document.get("timeline")),
         number(xlog.get("location")).or(() -> number(xlog.get("received_location"))),
         number(xlog.get("replayed_location")),
-        Boolean.TRUE.equals(document.get("sync_standby")));
+        Boolean.TRUE.equals(document.get("sync_standby"))
+            || Boolean.TRUE.equals(document.get("quorum_standby")));
   }
 
   /** A replica that receives what the primary writes. */

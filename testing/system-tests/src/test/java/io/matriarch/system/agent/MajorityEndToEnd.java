@@ -93,7 +93,8 @@ class MajorityEndToEnd {
   }
 
   private String sql(DemoNode node, String text) throws SQLException {
-    try (Connection connection = installed.cluster.database().unhurried().nodePatiently(node.spec(), "test");
+    try (Connection connection =
+            installed.cluster.database().unhurried().nodePatiently(node.spec(), "test");
         Statement statement = connection.createStatement()) {
       if (!statement.execute(text)) {
         return "";
