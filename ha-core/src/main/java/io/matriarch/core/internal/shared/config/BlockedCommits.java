@@ -1,7 +1,6 @@
 package io.matriarch.core.internal.shared.config;
 
 import io.matriarch.core.config.ClusterConfig;
-import io.matriarch.core.internal.election.SwitchoverPreflight;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import java.util.Collection;
@@ -28,7 +27,7 @@ public final class BlockedCommits {
       ClusterConfig config, Optional<String> site, Collection<MemberRecord> replicas) {
     List<NodeName> names = replicas.stream().map(MemberRecord::name).toList();
     return replicas.stream()
-        .filter(member -> SwitchoverPreflight.mayConfirm(member.tags()))
+        .filter(member -> !member.tags().nosync() && !member.tags().nostream())
         .filter(member -> member.tags().replicatefrom().filter(names::contains).isEmpty())
         .filter(member -> config.synchronous().crossSite().admits(site, member.site()))
         .count();
