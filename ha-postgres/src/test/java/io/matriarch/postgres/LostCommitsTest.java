@@ -120,7 +120,8 @@ class LostCommitsTest {
     Path kept = kept(node.dataDir).getFirst();
     Files.deleteIfExists(kept.resolve("standby.signal"));
     String options =
-        "-p %d -c archive_mode=off -c max_logical_replication_workers=0".formatted(node.port);
+        "-p %d -c archive_mode=off -c max_logical_replication_workers=0 -c synchronous_standby_names="
+            .formatted(node.port);
     node.run("pg_ctl", "start", "-D", kept.toString(), "-l", kept + "/rescue.log", "-o", options);
     try {
       return node.ask(ROWS);

@@ -147,8 +147,31 @@ class PermanentSlotsTest {
     b.cluster = b.cluster.replace("\"member_slots_ttl\": 0", "\"member_slots_ttl\": 3600");
     b.startFollowing(a);
     keepUntil(a, b, () -> isLevel("feed"));
+    awaitPasses();
+    pass(b);
     a.sql("SELECT pg_drop_replication_slot('feed')");
     keepUntil(a, b, () -> logicalSlots(b) == null);
+  }
+
+  @Test
+  void aSlotOutlivesAPrimaryThatNeverHadACopy() throws Exception {
+    a.cluster = a.cluster.replace("\"member_slots_ttl\": 0", "\"member_slots_ttl\": 3600");
+    a.resource.configure(a.cluster, false, TestNode.call());
+    a.sql(CREATE_FEED);
+    keepUntil(a, a, () -> a.look().slots().containsKey("feed"));
+    a.stop(StopMode.FAST);
+    b.promote();
+    a.startFollowing(b);
+    b.sql("INSERT INTO t VALUES (1)");
+
+    for (int pass = 0; pass < 2; pass++) {
+      a.retainFor();
+      awaitPasses();
+    }
+    b.stop(StopMode.FAST);
+    a.promote();
+
+    assertThat(consume(a)).isEqualTo("1");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.matriarch.core.api;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import io.matriarch.core.settings.Problem;
 import io.matriarch.core.settings.Secrets;
 import io.matriarch.core.settings.ValueText;
@@ -32,7 +33,8 @@ import java.util.TreeSet;
  *
  * <p>The history holds the last 20 changes, or fewer if they would exceed 1 MiB. Secrets are
  * masked. The keys {@code pause}, {@code rolling_restart} and {@code major_upgrade} are omitted,
- * because they hold the state of an operation instead of a setting.
+ * because they hold the state of an operation instead of a setting. So are the values that the
+ * leader sets for the majority rule.
  *
  * <p>Instances are immutable, and no method blocks.
  */
@@ -195,6 +197,10 @@ public final class ConfigHistory {
     Map<String, Object> former =
         restored("", all.get(target).document(), present, recognized, hidden, secrets);
     STATE.stream().filter(present::containsKey).forEach(key -> former.put(key, present.get(key)));
+    if (MajorityKeys.isEnabled(former)) {
+      // A version without this key has removed no member.
+      former.putIfAbsent(MajorityKeys.STATE, Map.of());
+    }
     ConfigChange change = none.replace(former);
     if (change.result().standbyCluster().isPresent() != stored.standbyCluster().isPresent()) {
       throw new IllegalArgumentException(
@@ -461,7 +467,7 @@ public final class ConfigHistory {
   }
 
   private static Map<String, Object> withoutState(Map<String, Object> document) {
-    Map<String, Object> rest = new LinkedHashMap<>(document);
+    Map<String, Object> rest = new LinkedHashMap<>(MajorityKeys.withoutLeadersValues(document));
     rest.keySet().removeAll(STATE);
     return rest;
   }

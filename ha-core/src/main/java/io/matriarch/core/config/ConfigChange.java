@@ -3,6 +3,7 @@ package io.matriarch.core.config;
 import io.matriarch.core.internal.shared.config.ConfigKeys;
 import io.matriarch.core.internal.shared.config.ConfigMerge;
 import io.matriarch.core.internal.shared.config.LocalKeys;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -62,16 +63,20 @@ public final class ConfigChange {
    */
   public ConfigChange patch(Map<String, ?> patch) {
     // Through JSON, so that a Long equals the Integer that was read.
-    return replace(ConfigMerge.merge(after(), document(Json.compact(patch))));
+    return replace(
+        ConfigMerge.merge(
+            MajorityKeys.claim(after(), patch.keySet()), document(Json.compact(patch))));
   }
 
   /**
-   * {@return a change that replaces the same stored configuration with the given document}
+   * {@return a change that replaces the same stored configuration with the given document} While
+   * the {@link Majority majority rule} stays enabled, the databases that count are kept, unless the
+   * document marks them as removed.
    *
    * @param document the new configuration, consisting of maps, lists, strings, numbers and booleans
    */
   public ConfigChange replace(Map<String, ?> document) {
-    Map<String, Object> next = new LinkedHashMap<>(document);
+    Map<String, Object> next = MajorityKeys.edited(before(), new LinkedHashMap<>(document));
     Object run = before().get(RUN_KEY);
     next.compute(RUN_KEY, (key, edited) -> run);
     next.compute(UPGRADE_KEY, (key, edited) -> before().get(key));
@@ -82,12 +87,13 @@ public final class ConfigChange {
   /**
    * {@return this change, rebased on a newer version of the stored configuration; empty if any
    * setting has changed in the meantime} The progress of a rolling restart or a major upgrade does
-   * not cause a conflict.
+   * not cause a conflict, and neither does the leader's count of the databases.
    *
    * @param stored the most recently read configuration
    */
   public Optional<ConfigChange> onto(ClusterConfig stored) {
-    return settings(document(stored.text())).equals(settings(before()))
+    return MajorityKeys.withoutLeadersValues(settings(document(stored.text())))
+            .equals(MajorityKeys.withoutLeadersValues(settings(before())))
         ? Optional.of(new ConfigChange(stored, stored, forced).replace(after()))
         : Optional.empty();
   }

@@ -435,6 +435,11 @@ class CheckTest {
                 c.majority(new String[3]).keys.config =
                     c.keys.config.replaceFirst("strict\":true", "strict\":false")),
         says(
+            "edit-config -s majority.members.c=null.",
+            c ->
+                c.majority(new String[3]).keys.config =
+                    "{\"synchronous_mode\": \"quorum\", \"synchronous_majority\": true, \"majority\": {\"members\": {\"c\": false}}}"),
+        says(
             "edit-config -s majority.members.e=false",
             c -> {
               c.majority(new String[5]).nodes.remove("e");

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.sync;
 
+import io.matriarch.core.config.Majority;
 import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SwitchoverPreflight;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 
 /**
@@ -26,13 +28,18 @@ final class Replicas {
   private Replicas() {}
 
   /**
-   * Returns the records of all members. A streaming standby whose record this process has never
-   * read gets an empty one, because an earlier process has chosen that standby.
+   * Returns the records of all members. A streaming replica whose record this process has never
+   * read gets an empty one, if an earlier process has chosen it as a standby or has counted it for
+   * the majority rule.
    */
   static Collection<MemberRecord> all(Situation s, Confirmations seen) {
     SortedMap<String, MemberRecord> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    for (String name : SyncPlanner.awaited(seen).names()) {
-      if (seen.confirmed().containsKey(name) && !name.isBlank() && !name.contains("/")) {
+    SortedSet<String> awaited = SyncPlanner.awaited(seen).names();
+    SortedSet<String> counted = s.state().config().majority().orElse(Majority.NONE).members();
+    for (String name : seen.confirmed().keySet()) {
+      if ((awaited.contains(name) || counted.contains(name))
+          && !name.isBlank()
+          && !name.contains("/")) {
         all.put(name, MemberRecord.addressOnly(new NodeName(name), ""));
       }
     }
@@ -42,13 +49,13 @@ final class Replicas {
   }
 
   /** Whether the member's agent runs, or may only be restarting. */
-  static boolean hasAgent(Situation s, NodeName name) {
+  static boolean hasAgent(Situation s, NodeName name, boolean awaited) {
     SyncState own = s.state().sync();
     return s.member(name).isPresent()
         || (!own.progress().isSilent(name.value())
             && Optional.ofNullable(own.unattended().get(name))
                 .map(Unattended::since)
-                .or(own::openedAt)
+                .or(() -> own.openedAt().filter(_ -> awaited))
                 .filter(since -> !s.reached(since.plus(LONGEST_RESTART)))
                 .isPresent());
   }

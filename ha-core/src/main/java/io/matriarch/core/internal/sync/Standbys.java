@@ -109,7 +109,8 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
         candidates.add(
             new Candidate(
                 member,
-                !member.tags().nofailover() && Replicas.hasAgent(s, member.name()),
+                !member.tags().nofailover()
+                    && Replicas.hasAgent(s, member.name(), awaited.contains(name)),
                 streams,
                 awaited.contains(name),
                 opening && s.sync().filter(sync -> sync.lists(member.name())).isPresent(),
@@ -167,11 +168,15 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
     StandbyProgress progress = s.state().sync().progress();
     Predicate<Candidate> useless =
         c -> awaited.isEmpty() ? holdsUp(s, c) : c.streams() && progress.isLost(c.name());
+    long sound = admitted.stream().filter(c -> !isFarBehind(s, c) && !c.silent()).count();
     if (fewest == 0 && admitted.stream().allMatch(useless)) {
       candidates.removeIf(useless);
-    } else if (admitted.stream().filter(c -> !isFarBehind(s, c) && !c.silent()).count()
-        >= Math.max(1, fewest)) {
-      candidates.removeIf(c -> isFarBehind(s, c));
+    } else if (sound >= Math.max(1, fewest)) {
+      // An election, and the consumers of failover slots, wait for every standby of a quorum.
+      SynchronousReplication wanted = s.state().config().synchronous();
+      boolean spare = wanted.mode() == Mode.QUORUM && sound >= wanted.standbys();
+      candidates.removeIf(
+          c -> isFarBehind(s, c) || (spare && c.streams() && progress.isLost(c.name())));
     }
   }
 

@@ -9,7 +9,6 @@ import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.StandbyProgress;
-import io.matriarch.core.internal.state.StandbyProgress.Pace;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.internal.state.SyncState;
 import io.matriarch.core.model.ClusterView;
@@ -286,10 +285,7 @@ public final class SyncPlanner {
             .isPresent();
   }
 
-  /**
-   * {@return when to inspect the server again because stalled standbys block commits and could be
-   * dropped}
-   */
+  /** {@return when to inspect the server again because stalled standbys could be dropped} */
   public static MonoTime stuckLookDue(Situation s) {
     Confirmations seen = confirmations(s).filter(any -> s.lease().isPresent()).orElse(null);
     int wanted = s.state().config().synchronous().standbys();
@@ -299,14 +295,9 @@ public final class SyncPlanner {
       return MonoTime.MAX;
     }
     StandbyProgress progress = s.state().sync().progress();
-    SyncStandbys awaited = awaited(seen);
-    SortedSet<String> streaming =
-        those(awaited.names(), name -> seen.confirmed().containsKey(name));
-    return those(streaming, name -> progress.pace(name) == Pace.CONFIRMS).size() >= awaited.count()
-        ? MonoTime.MAX
-        : streaming.stream()
-            .map(name -> progress.lookDue(name, s.state().resource().endedAt()))
-            .reduce(LastStandby.lookDue(s, seen), MonoTime::earlier);
+    return those(awaited(seen).names(), seen.confirmed()::containsKey).stream()
+        .map(name -> progress.lookDue(name, s.state().resource().endedAt()))
+        .reduce(LastStandby.lookDue(s, seen), MonoTime::earlier);
   }
 
   /** {@return why no commit is acknowledged, if strict mode is on and too few standbys stream} */

@@ -49,6 +49,8 @@ import org.slf4j.LoggerFactory;
 public final class LogicalSlots implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogicalSlots.class);
 
+  private static final String PRIMARYS_TIMELINE =
+      "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8) WHERE NOT pg_is_in_recovery()";
   private static final Duration CONNECT = Duration.ofSeconds(3);
   private static final Duration LONGEST_STATEMENT = Duration.ofHours(1);
   private static final Duration BETWEEN_COPIES = Duration.ofMinutes(10);
@@ -103,6 +105,9 @@ public final class LogicalSlots implements AutoCloseable {
   private Set<String> undecodable = Set.of();
   private final Map<String, String> logged = new HashMap<>();
   private final Map<String, MonoTime> wantedAt = new HashMap<>();
+
+  /** For each copy, the timeline of the last primary on which its original was seen. */
+  private final Map<String, String> seenOn = new HashMap<>();
 
   LogicalSlots(Instance instance) {
     this.instance = instance;
@@ -415,6 +420,7 @@ public final class LogicalSlots implements AutoCloseable {
         decodes() && instance.settings().standby().isEmpty() && !retention.cascadesOnly();
     Set<String> wanted = new TreeSet<>(keepsCopies ? published : Set.of());
     wantedAt.keySet().retainAll(own.keySet());
+    seenOn.keySet().retainAll(own.keySet());
     for (String name : names()) {
       LogicalSlot copy = own.get(name);
       if (copy == null) {
@@ -441,18 +447,25 @@ public final class LogicalSlots implements AutoCloseable {
     }
     try (SlotSource original =
         SlotSource.open(instance, source.get(), retention.upstream(), CONNECT)) {
-      // Only a primary can prove that a slot was dropped. A replica may lack its own copy.
-      boolean primary =
-          first(original.connection(), "SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent();
+      // Only a primary that has had the slot proves that it was dropped. A replica, or a member
+      // that has just been promoted, may never have had a copy.
+      Optional<String> timeline = first(original.connection(), PRIMARYS_TIMELINE);
       Map<String, LogicalSlot> originals = LogicalSlot.of(original.connection());
       for (String name : wanted) {
         LogicalSlot theirs = originals.get(name);
         try {
           if (theirs != null && settings.copies(name, theirs.kind())) {
+            timeline.ifPresent(it -> seenOn.put(name, it));
             follow(theirs, Optional.ofNullable(own.get(name)), original, source.get(), ready);
-          } else if (primary && own.containsKey(name) && names().contains(name)) {
-            copiedAt.remove(name);
-            drop(own.get(name));
+          } else if (timeline.isPresent() && own.containsKey(name) && names().contains(name)) {
+            if (timeline.get().equals(seenOn.get(name))) {
+              copiedAt.remove(name);
+              drop(own.get(name));
+            } else {
+              warn(
+                  name,
+                  "is missing on the primary; this copy stays for member_slots_ttl, so switch over to this member if its consumer still needs it");
+            }
           }
         } catch (SQLException e) {
           warn(name, e.getMessage());

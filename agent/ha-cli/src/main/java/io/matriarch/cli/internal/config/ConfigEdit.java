@@ -3,6 +3,7 @@ package io.matriarch.cli.internal.config;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.internal.format.YamlText;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.internal.shared.config.MajorityKeys;
 import io.matriarch.core.settings.ValueText;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -57,7 +58,7 @@ public final class ConfigEdit {
     Object value = COMMAND.matcher(key).matches() ? command(key, text) : YamlText.read(key, text);
     // The name of a member may contain dots.
     int parts = key.startsWith("majority.members.") ? 3 : 0;
-    return put(document, List.of(key.split("\\.", parts)), value);
+    return put(MajorityKeys.claim(document, List.of(key)), List.of(key.split("\\.", parts)), value);
   }
 
   /** A single word is read as in a file, so that a number stays a number. */

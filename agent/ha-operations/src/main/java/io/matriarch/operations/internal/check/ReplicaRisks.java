@@ -48,6 +48,10 @@ final class ReplicaRisks extends Risks {
     Stream.of(MajorityKeys.STRICT, MajorityKeys.COUNT)
         .filter(key -> MajorityKeys.isExplicit(keys, key))
         .forEach(key -> settings.add(key + "=null"));
+    replicas.stream()
+        .map(replica -> replica.name().value())
+        .filter(name -> config.majority().orElse(Majority.NONE).removed().contains(name))
+        .forEach(name -> settings.add("majority.members." + name + "=null"));
     cluster(
         "commits-on-one-disk",
         WARNING,

@@ -4,6 +4,7 @@ import io.matriarch.core.config.ChangeReview;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.ConfigProblem;
+import io.matriarch.core.config.Majority;
 import io.matriarch.core.model.MemberReview;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Tags;
@@ -133,6 +134,12 @@ public record ChangeJudge(
     if (standbysNeeded(after) > Math.max(confirmers, standbysNeeded(before))) {
       lines.add(
           "synchronous_mode_strict: ends all writes, since too few replicas stream that may be synchronous standbys; start one first");
+    }
+    Majority counted = before.majority().orElse(Majority.NONE);
+    for (String name : after.majority().orElse(Majority.NONE).removed()) {
+      if (!counted.members().contains(name) && !counted.removed().contains(name)) {
+        lines.add("majority.members: no database named %s counts; check the name".formatted(name));
+      }
     }
     lines.addAll(LocalKeys.warnings(change.before(), change.after()));
     return List.copyOf(lines);

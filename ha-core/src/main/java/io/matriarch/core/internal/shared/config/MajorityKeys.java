@@ -4,6 +4,7 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Majority;
 import io.matriarch.core.model.SyncStandbys;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,15 +55,51 @@ public final class MajorityKeys {
     if (config.majority().isEmpty()) {
       return config;
     }
-    SortedSet<String> members = new TreeSet<>(config.majority().get().members());
-    members.remove(name);
-    Majority rest = new Majority(members, Majority.NONE.removed());
-    return ClusterConfig.parse(Json.compact(with(Json.object(config.text()).orElseThrow(), rest)));
+    Map<String, Object> stored = Json.object(config.text()).orElseThrow();
+    Map<String, Object> removal = Map.of(STATE, Map.of(MEMBERS, Map.of(name, false)));
+    return ClusterConfig.parse(Json.compact(edited(stored, ConfigMerge.merge(stored, removal))));
   }
 
   /** {@return the document for a cluster that begins again with one database} */
   public static Map<String, Object> reset(Map<String, ?> document) {
     return with(document, Majority.NONE);
+  }
+
+  /**
+   * {@return the document to store for an operator's edit} While the rule is enabled, an edit can
+   * only remove members, or undo that. A saved or hand-written document therefore neither weakens
+   * the rule nor brings back former members.
+   */
+  public static Map<String, Object> edited(Map<String, ?> stored, Map<String, Object> document) {
+    if (!isEnabled(document)) {
+      return document;
+    }
+    SortedSet<String> removed = read(document.containsKey(STATE) ? document : stored).removed();
+    SortedSet<String> members =
+        new TreeSet<>((isEnabled(stored) ? read(stored) : Majority.NONE).members());
+    removed.forEach(members::remove);
+    return with(document, new Majority(members, removed));
+  }
+
+  /** {@return the document in which the values of these keys are the user's from now on} */
+  public static Map<String, Object> claim(Map<String, Object> document, Collection<String> keys) {
+    Map<String, Object> applied = new LinkedHashMap<>();
+    keys.stream().filter(part(document, APPLIED)::containsKey).forEach(k -> applied.put(k, null));
+    return applied.isEmpty()
+        ? document
+        : ConfigMerge.merge(document, Map.of(STATE, Map.of(APPLIED, applied)));
+  }
+
+  /** {@return the document with only what the operator has set} */
+  public static Map<String, Object> withoutLeadersValues(Map<String, Object> document) {
+    return isEnabled(document)
+        ? with(document, new Majority(Majority.NONE.members(), read(document).removed()))
+        : document;
+  }
+
+  /** {@return whether the document enables the rule} */
+  public static boolean isEnabled(Map<String, ?> document) {
+    return Values.bool(document.get(ENABLED)).orElse(false);
   }
 
   /** {@return whether the user, and not the leader, has set this key} */
