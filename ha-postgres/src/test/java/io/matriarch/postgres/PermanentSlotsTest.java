@@ -158,11 +158,12 @@ class PermanentSlotsTest {
     a.cluster = a.cluster.replace("\"member_slots_ttl\": 0", "\"member_slots_ttl\": 3600");
     a.resource.configure(a.cluster, false, TestNode.call());
     a.sql(CREATE_FEED);
-    keepUntil(a, a, () -> a.look().slots().containsKey("feed"));
+    keepUntil(a, a, () -> a.look().slots().containsKey("feed") && b.look().streaming());
     a.stop(StopMode.FAST);
     b.promote();
     a.startFollowing(b);
     b.sql("INSERT INTO t VALUES (1)");
+    keepUntil(b, a, () -> "1".equals(a.ask("SELECT count(*) FROM t")));
 
     for (int pass = 0; pass < 2; pass++) {
       a.retainFor();
