@@ -14,7 +14,6 @@ public final class StallChecker implements Checker {
   private final ClusterFacts facts;
   private final RecentFaults unrest;
   private Duration flowedAt = Duration.ZERO;
-  private Duration successorLaggedAt = Duration.ZERO;
 
   public StallChecker(Findings findings, ClusterFacts facts, RecentFaults unrest) {
     this.findings = findings;
@@ -32,12 +31,7 @@ public final class StallChecker implements Checker {
     waiting.ifPresent(any -> findings.second(Invariant.L3, stalled));
     if (!stalled) {
       flowedAt = facts.now();
-    } else if (awaitsSlowSuccessor(waiting.orElseThrow())) {
-      successorLaggedAt = facts.now();
-    }
-    if (isLongAgo(flowedAt)
-        && !findings.excuses(
-            Invariant.L3, Exemption.SLOW_SUCCESSOR, !isLongAgo(successorLaggedAt))) {
+    } else if (isLongAgo(flowedAt)) {
       findings.violated(Invariant.L3, "commits still wait for a replica that is gone");
     }
   }
@@ -50,28 +44,6 @@ public final class StallChecker implements Checker {
     return facts.reachesStore(leader)
         && leader.agent().filter(Agent::running).isPresent()
         && (tooFewAreLeft(leader) || allOthersKeepUp(leader));
-  }
-
-  /** S19 keeps the lost standby until its successor has caught up, so commits wait for that one. */
-  private boolean awaitsSlowSuccessor(SimNode leader) {
-    return facts.nodes().stream()
-        .filter(other -> other.server().streaming() && other.server().pace().lags())
-        .filter(other -> facts.linked(leader, other, Duration.ofSeconds(1)))
-        .filter(
-            other ->
-                facts
-                    .sync()
-                    .filter(
-                        sync ->
-                            sync.lists(other.name()) && (sync.quorum() == 0 || anyKeepsUp(leader)))
-                    .isEmpty())
-        .anyMatch(
-            other ->
-                leader.server().standbys().orElseThrow().names().contains(other.name().value()));
-  }
-
-  private boolean anyKeepsUp(SimNode leader) {
-    return facts.nodes().stream().anyMatch(other -> keepsUp(leader, other));
   }
 
   private boolean keepsUp(SimNode leader, SimNode other) {
