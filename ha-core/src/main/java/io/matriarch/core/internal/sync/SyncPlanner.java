@@ -361,7 +361,9 @@ public final class SyncPlanner {
             quorum, standbys.chosen().size(), quorum ? standbys.active() : standbys.chosen()),
         those(s.state().sync().complete(seen), name -> EpochPlanner.hasStreamed(s, name)),
         s.state().sync().behind(seen),
-        those(standbys.active(), name -> seen.confirmed().containsKey(name)),
+        those(
+            seen.confirmed().keySet(),
+            name -> standbys.active().contains(name) || listed.standbys().contains(name)),
         SyncStandbys.names(
             s.view().orElseThrow().members().values().stream()
                 .filter(SyncPlanner::leaves)

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * @param complete streaming replicas that have all WAL from before {@code inForce} took effect, and
  *     all commits known to be acknowledged since
  * @param behind streaming replicas that lack a commit known to be acknowledged
- * @param streaming streaming replicas that are suitable as standbys
+ * @param streaming streaming replicas that are listed, or are suitable as standbys
  * @param leaving members that are about to discard their data
  * @param misplaced members whose site does not allow them to confirm a commit alone
  * @param fewest how many confirmations each commit needs at least. Unless this is 0, the setting
@@ -147,8 +147,9 @@ record SyncSet(
   private Optional<Write> withoutReplicas() {
     SortedSet<String> staying = without(voters(), leaving);
     if (staying.size() < voters().size()) {
-      return Optional.of(
-          staying.size() > listed.quorum() ? document(listed.quorum(), staying) : nobody());
+      return staying.size() > listed.quorum()
+          ? Optional.of(document(listed.quorum(), staying))
+          : onlyProven(common(staying, streaming));
     }
     boolean enough = inForce.count() >= Math.min(fewest, inForce.names().size() + 1);
     if (enough && common(inForce.names(), misplaced).isEmpty()) {
@@ -162,6 +163,21 @@ record SyncSet(
                 common(union(staying, inForce.names()), misplaced).isEmpty()
                     ? staying
                     : SyncStandbys.NONE.names())));
+  }
+
+  /**
+   * Lists only these streaming standbys, which are too few to confirm commits. Commits stop first,
+   * so that the standbys can prove that they have all of them.
+   */
+  private Optional<Write> onlyProven(SortedSet<String> names) {
+    if (names.isEmpty()) {
+      return Optional.of(nobody());
+    }
+    if (lackingUnder(inForce, names) > 0) {
+      return Optional.of(new Setting(allOf(SyncStandbys.NONE.names())));
+    }
+    SortedSet<String> proven = common(names, complete);
+    return proven.isEmpty() ? Optional.empty() : Optional.of(document(0, proven));
   }
 
   /**

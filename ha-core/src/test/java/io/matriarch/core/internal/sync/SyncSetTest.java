@@ -211,6 +211,27 @@ class SyncSetTest {
     assertThat(set.next().map(SyncSetTest::text).orElse("none")).isEqualTo(expected);
   }
 
+  /** Member c is about to be cloned, and b alone is no majority. */
+  @ParameterizedTest
+  @CsvSource({"any 2 bcd, b, wait 1 -", "any 1 -, -, none", "any 1 -, b, list 0 b"})
+  void theLastStreamingStandbyStaysListed(String setting, String complete, String expected) {
+    SortedSet<String> none = names("-");
+    SyncSet set =
+        new SyncSet(
+            "a",
+            document("1 bc"),
+            setting(setting),
+            setting("any 0 -"),
+            names(complete),
+            none,
+            names("b"),
+            names("c"),
+            none,
+            2,
+            true);
+    assertThat(set.next().map(SyncSetTest::text).orElse("none")).isEqualTo(expected);
+  }
+
   private static SyncSet set(
       Sync listed,
       SyncStandbys inForce,

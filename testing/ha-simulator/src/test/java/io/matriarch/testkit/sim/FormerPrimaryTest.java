@@ -38,7 +38,16 @@ class FormerPrimaryTest {
    * The model's promotion is sometimes slower than the limit of the wait, so one run may differ.
    */
   @ParameterizedTest
-  @CsvSource({"3, ASYNC", "3, SYNC", "3, QUORUM", "4, SYNC_TWO", "4, QUORUM_TWO"})
+  @CsvSource({
+    "3, ASYNC",
+    "3, SYNC",
+    "3, QUORUM",
+    "4, SYNC_TWO",
+    "4, QUORUM_TWO",
+    "3, SYNC_STRICT",
+    "3, MAJORITY",
+    "5, MAJORITY"
+  })
   void noStartPrecedesThePromotion(int nodes, Replication mode) {
     assertThat(runs(nodes, mode, SWITCHOVER))
         .filteredOn(run -> run.startedEarly)
@@ -52,8 +61,8 @@ class FormerPrimaryTest {
     "2, QUORUM",
     "3, SYNC_TWO",
     "3, QUORUM_TWO",
-    "3, SYNC_STRICT",
-    "3, QUORUM_STRICT"
+    "2, SYNC_STRICT",
+    "2, QUORUM_STRICT"
   })
   @Tag("faults")
   void aFormerPrimaryThatIsNeededNeverWaits(int nodes, Replication mode) {
@@ -62,7 +71,7 @@ class FormerPrimaryTest {
 
   /** The dead replica's record is still in the store, and says that the replica runs. */
   @ParameterizedTest
-  @CsvSource({"SYNC", "QUORUM"})
+  @CsvSource({"SYNC", "QUORUM", "MAJORITY"})
   @Tag("faults")
   void aDeadReplicaDoesNotReplaceTheFormerPrimary(Replication mode) {
     PlannedFault crash =

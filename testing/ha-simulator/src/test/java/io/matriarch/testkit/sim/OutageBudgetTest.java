@@ -60,7 +60,12 @@ class OutageBudgetTest {
   /**
    * The fault comes {@code gap} seconds after the disturbance has ended and writes have resumed.
    */
-  record Trial(int nodes, int ttl, Trouble disturbance, double gap, Trouble fault) {
+  record Trial(
+      int nodes, int ttl, Trouble disturbance, double gap, Trouble fault, Replication mode) {
+    Trial(int nodes, int ttl, Trouble disturbance, double gap, Trouble fault) {
+      this(nodes, ttl, disturbance, gap, fault, Replication.SYNC);
+    }
+
     SimCase withSeed(long seed) {
       PlannedFault first = Calm.of(disturbance.node(), disturbance.fault(), 0, disturbance.lasts());
       double ended = disturbance.lasts();
@@ -84,7 +89,7 @@ class OutageBudgetTest {
               1_048_576,
               false,
               true,
-              Replication.SYNC,
+              mode,
               true,
               Duration.ofSeconds(300),
               0,
@@ -168,7 +173,13 @@ class OutageBudgetTest {
   @Tag("faults")
   void holdsForEveryPairWithTheSettingsOfInit(int nodes, Trouble disturbance) {
     for (Trouble fault : faults(nodes)) {
-      assertWithinBudget(new Trial(nodes, TTL_OF_INIT, disturbance, 1, fault));
+      // A stopped member stays away for up to 40 s. With a second member down, a majority waits.
+      boolean away = nodes == 3 && disturbance.fault() == Fault.SHUTDOWN;
+      assertWithinBudget(
+          new Trial(nodes, TTL_OF_INIT, disturbance, away ? 50 : 1, fault, Replication.MAJORITY));
+      if (away) {
+        assertWithinBudget(new Trial(nodes, TTL_OF_INIT, disturbance, 1, fault));
+      }
     }
   }
 
@@ -205,7 +216,9 @@ class OutageBudgetTest {
   @ParameterizedTest(name = "{0} databases, {1}")
   @MethodSource("shortStalls")
   void fastFailoverIsBackHalfASecondAfterAStall(int nodes, Trouble stall) {
-    Trial trial = new Trial(nodes, TTL_OF_INIT, stall, 0.5, fault(Fault.NODE_CRASH, LEADER));
+    Trial trial =
+        new Trial(
+            nodes, TTL_OF_INIT, stall, 0.5, fault(Fault.NODE_CRASH, LEADER), Replication.MAJORITY);
 
     assertThat(median(seed -> outage(trial, seed))).isLessThanOrEqualTo(4.5);
   }
@@ -226,7 +239,7 @@ class OutageBudgetTest {
   static Stream<OldWait> oldWaits() {
     Trouble primaryDies = fault(Fault.NODE_CRASH, LEADER);
     Trouble blip = new Trouble(Fault.MACHINE_PAUSE, NEXT, 0.4);
-    Edit waitsForStandby = new Edit("Standbys", "candidates.size() == 1", "!BUG && @");
+    Edit waitsForStandby = new Edit("Standbys", "admitted.stream().allMatch(useless)", "!BUG && @");
     return Stream.of(
         new OldWait(
             "a ttl after one late wake-up of the leash",
