@@ -1,8 +1,9 @@
 package io.matriarch.core.internal.election;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.shared.config.BlockedCommits;
 import io.matriarch.core.internal.state.Continuity;
-import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Epochs.Opening;
@@ -29,6 +30,9 @@ import java.util.Optional;
 public final class SyncMembers {
   /** How long an unlisted member leaves the election to the listed members. */
   static final Duration LISTED_FIRST = Duration.ofSeconds(5);
+
+  /** Shorter than the time within which a requested restart must begin. */
+  private static final Duration LONGEST_LEAVING = Duration.ofSeconds(5);
 
   static final String MAY_LACK = "I may lack acknowledged commits: ";
 
@@ -201,21 +205,21 @@ public final class SyncMembers {
   }
 
   /**
-   * Whether the leader would keep this standby listed anyway. The leader unlists a standby only if
-   * another replica can replace it or, outside strict mode, if a commit waits for it.
+   * Whether the leader would keep this standby listed anyway, because too few other replicas could
+   * confirm commits.
    */
   private static boolean staysListed(Situation s) {
-    return s.epoch().isPresent()
-        && s.view().orElseThrow().members().values().stream()
+    if (s.epoch().isEmpty()) {
+      return false;
+    }
+    List<MemberRecord> others =
+        s.view().orElseThrow().members().values().stream()
             .filter(member -> member.role() == Role.REPLICA && member.state() == RunState.RUNNING)
-            .filter(
-                member ->
-                    s.state()
-                        .config()
-                        .synchronous()
-                        .crossSite()
-                        .admits(s.leaderMember().flatMap(MemberRecord::site), member.site()))
-            .allMatch(member -> member.name().equals(s.self()) || member.tags().nosync());
+            .filter(member -> !member.name().equals(s.self()))
+            .toList();
+    Optional<String> site = s.leaderMember().flatMap(MemberRecord::site);
+    return BlockedCommits.confirmers(s.state().config(), site, others)
+        < Math.max(1, s.state().config().fewestConfirmations());
   }
 
   /**
@@ -240,13 +244,14 @@ public final class SyncMembers {
         && isListed(s, s.self());
   }
 
-  /** Returns when this replica stops even if the leader has not unlisted it. */
-  public static MonoTime leavesAt(NodeState state) {
-    return state
-        .sync()
-        .leavingSince()
-        .map(since -> since.plus(state.config().timing().loopWait().multipliedBy(2)))
-        .orElse(MonoTime.MIN);
+  /**
+   * Returns when this replica stops even if the leader has not unlisted it. Patroni reacts only in
+   * its next loop. Our own leader reacts at once, unless the replacement is far behind.
+   */
+  public static MonoTime leavesAt(Situation s) {
+    Duration loops = s.state().config().timing().loopWait().multipliedBy(2);
+    Duration wait = s.epoch().isPresent() ? LeaseTimes.shorter(loops, LONGEST_LEAVING) : loops;
+    return s.state().sync().leavingSince().map(since -> since.plus(wait)).orElse(MonoTime.MIN);
   }
 
   /**

@@ -29,9 +29,7 @@ public final class SyncFacts implements FactFinder {
                 && (MissedTerm.isUnchecked(s)
                     || !SyncPlanner.mayOpen(s)
                     || LostData.awaited(s).isPresent()))
-        .with(
-            Fact.SYNC_LEAVING,
-            !s.reached(SyncMembers.leavesAt(s.state())) && SyncMembers.isToLeave(s))
+        .with(Fact.SYNC_LEAVING, !s.reached(SyncMembers.leavesAt(s)) && SyncMembers.isToLeave(s))
         .with(Fact.DETACH_DUE, TakeOverVotes.detachDue(s))
         .with(Fact.CLOSE_DUE, EpochClosing.isDue(s) && EpochClosing.mayElect(s))
         .with(Fact.WINNER_FOLLOWABLE, EarlyStream.next(s).isPresent())

@@ -63,6 +63,15 @@ final class SyncBugs {
             "strict mode acknowledges alone while there is no replica",
             () -> steps((s, step) -> alone(s) ? waitForNobody(s) : step),
             "S14"),
+        PlantedBug.inCluster(
+            "the majority rule ends while its replicas are down",
+            () ->
+                steps(
+                    (s, step) ->
+                        alone(s) && s.state().config().majority().isPresent()
+                            ? waitForNobody(s)
+                            : step),
+            "S28"),
         bug(
             "commits never wait, while replicas are listed as synchronous",
             () ->
