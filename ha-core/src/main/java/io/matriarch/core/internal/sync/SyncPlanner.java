@@ -361,9 +361,7 @@ public final class SyncPlanner {
             quorum, standbys.chosen().size(), quorum ? standbys.active() : standbys.chosen()),
         those(s.state().sync().complete(seen), name -> EpochPlanner.hasStreamed(s, name)),
         s.state().sync().behind(seen),
-        those(
-            seen.confirmed().keySet(),
-            name -> standbys.active().contains(name) || listed.standbys().contains(name)),
+        those(suitable(s, seen, standbys), seen.confirmed()::containsKey),
         SyncStandbys.names(
             s.view().orElseThrow().members().values().stream()
                 .filter(SyncPlanner::leaves)
@@ -377,6 +375,17 @@ public final class SyncPlanner {
         // a failed promotion.
         EpochPlanner.ranksAll(s, listed, standbys.active())
             && (s.running(Role.PRIMARY) || standbys.chosen().size() >= config.standbys()));
+  }
+
+  /** Returns the replicas that the leader has chosen from, or would if they were enough. */
+  private static Collection<String> suitable(Situation s, Confirmations seen, Standbys standbys) {
+    if (!standbys.active().isEmpty() || s.state().config().fewestConfirmations() < 2) {
+      return standbys.active();
+    }
+    return Replicas.all(s, seen).stream()
+        .filter(member -> Replicas.mayConfirm(s, member) && Replicas.isAdmitted(s, member))
+        .map(member -> member.name().value())
+        .toList();
   }
 
   /**

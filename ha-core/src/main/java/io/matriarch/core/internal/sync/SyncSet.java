@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * @param complete streaming replicas that have all WAL from before {@code inForce} took effect, and
  *     all commits known to be acknowledged since
  * @param behind streaming replicas that lack a commit known to be acknowledged
- * @param streaming streaming replicas that are listed, or are suitable as standbys
+ * @param streaming streaming replicas that are suitable as standbys, even if they are too few
  * @param leaving members that are about to discard their data
  * @param misplaced members whose site does not allow them to confirm a commit alone
  * @param fewest how many confirmations each commit needs at least. Unless this is 0, the setting
@@ -149,7 +149,7 @@ record SyncSet(
     if (staying.size() < voters().size()) {
       return staying.size() > listed.quorum()
           ? Optional.of(document(listed.quorum(), staying))
-          : onlyProven(common(staying, streaming));
+          : onlyProven(without(streaming, leaving));
     }
     boolean enough = inForce.count() >= Math.min(fewest, inForce.names().size() + 1);
     if (enough && common(inForce.names(), misplaced).isEmpty()) {
@@ -166,8 +166,8 @@ record SyncSet(
   }
 
   /**
-   * Lists only these streaming standbys, which are too few to confirm commits. Commits stop first,
-   * so that the standbys can prove that they have all of them.
+   * Lists only these streaming replicas, which are too few to confirm commits. Commits stop first,
+   * so that the replicas can prove that they have all of them.
    */
   private Optional<Write> onlyProven(SortedSet<String> names) {
     if (names.isEmpty()) {

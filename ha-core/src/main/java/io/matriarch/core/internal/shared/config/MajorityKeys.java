@@ -77,7 +77,9 @@ public final class MajorityKeys {
     SortedSet<String> removed = read(document.containsKey(STATE) ? document : stored).removed();
     SortedSet<String> members =
         new TreeSet<>((isEnabled(stored) ? read(stored) : Majority.NONE).members());
-    removed.forEach(members::remove);
+    for (String name : removed) {
+      members.remove(name);
+    }
     return with(document, new Majority(members, removed));
   }
 

@@ -27,12 +27,13 @@ import java.util.Optional;
 /**
  * S19: a proof is not given up before its replacement exists. A leader does not empty the list of
  * standbys while it knows of a successor, and a member does not discard a copy that is listed. A
- * replica is no successor if the leader has seen it stay behind at one LSN for over three seconds.
+ * replica is no successor if the leader has seen it stay behind at one LSN for over three seconds,
+ * including any time in which it was disconnected.
  */
 public final class ProofChecker implements Checker {
   private static final Duration SILENT_AFTER = Duration.ofMillis(3500);
 
-  /** For each node, the replicas that its last report showed behind. */
+  /** For each node, what each replica has confirmed, and since when it has made no progress. */
   private final Map<Integer, Map<String, Behind>> behind = new HashMap<>();
 
   private record Behind(long offset, MonoTime since) {}
@@ -109,26 +110,29 @@ public final class ProofChecker implements Checker {
     if (report.confirmations().isEmpty() || report.position().isEmpty()) {
       return;
     }
-    Map<String, Behind> before = behind.getOrDefault(node.index(), Map.of());
-    Map<String, Behind> next = new HashMap<>();
-    report
-        .confirmations()
-        .get()
-        .confirmed()
-        .forEach(
-            (name, offset) -> {
-              Behind old = before.get(name);
-              if (offset < report.position().get().offset()) {
-                next.put(
-                    name, old != null && old.offset() == offset ? old : new Behind(offset, now));
-              }
-            });
-    behind.put(node.index(), next);
+    Map<String, Behind> known = behind.computeIfAbsent(node.index(), _ -> new HashMap<>());
+    Map<String, Long> confirmed = report.confirmations().get().confirmed();
+    known.replaceAll(
+        (name, old) ->
+            confirmed.containsKey(name)
+                ? old
+                : new Behind(old.offset(), MonoTime.earlier(old.since(), now)));
+    confirmed.forEach(
+        (name, offset) -> {
+          Behind old = known.get(name);
+          MonoTime since =
+              old != null && old.offset() == offset ? MonoTime.earlier(old.since(), now) : now;
+          known.put(
+              name,
+              new Behind(offset, offset < report.position().get().offset() ? since : MonoTime.MAX));
+        });
   }
 
   private boolean isSilent(SimNode leader, NodeName replica, MonoTime now) {
     Behind seen = behind.getOrDefault(leader.index(), Map.of()).get(replica.value());
-    return seen != null && now.hasReached(seen.since().plus(SILENT_AFTER));
+    return seen != null
+        && seen.since().isFinite()
+        && now.hasReached(seen.since().plus(SILENT_AFTER));
   }
 
   private static boolean isRead(Sync sync, Step step) {
