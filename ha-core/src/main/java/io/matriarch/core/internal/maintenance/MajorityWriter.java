@@ -74,7 +74,9 @@ public final class MajorityWriter implements WritePlanner {
         members.add(name);
       }
     }
-    before.removed().forEach(members::remove);
+    for (String name : before.removed()) {
+      members.remove(name);
+    }
     for (String name : counted) {
       if (members.size() < counted.size()) {
         members.add(name);

@@ -168,13 +168,16 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
     StandbyProgress progress = s.state().sync().progress();
     Predicate<Candidate> useless =
         c -> awaited.isEmpty() ? holdsUp(s, c) : c.streams() && progress.isLost(c.name());
-    long sound = admitted.stream().filter(c -> !isFarBehind(s, c) && !c.silent()).count();
+    List<Candidate> sound =
+        admitted.stream().filter(c -> !isFarBehind(s, c) && !c.silent()).toList();
     if (fewest == 0 && admitted.stream().allMatch(useless)) {
       candidates.removeIf(useless);
-    } else if (sound >= Math.max(1, fewest)) {
+    } else if (sound.size() >= Math.max(1, fewest)) {
       // An election, and the consumers of failover slots, wait for every standby of a quorum.
       SynchronousReplication wanted = s.state().config().synchronous();
-      boolean spare = wanted.mode() == Mode.QUORUM && sound >= wanted.standbys();
+      boolean spare =
+          wanted.mode() == Mode.QUORUM
+              && sound.stream().filter(Candidate::mayLead).count() >= wanted.standbys();
       candidates.removeIf(
           c -> isFarBehind(s, c) || (spare && c.streams() && progress.isLost(c.name())));
     }
