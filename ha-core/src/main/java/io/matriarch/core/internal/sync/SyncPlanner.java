@@ -295,7 +295,7 @@ public final class SyncPlanner {
       return MonoTime.MAX;
     }
     StandbyProgress progress = s.state().sync().progress();
-    return those(awaited(seen).names(), seen.confirmed()::containsKey).stream()
+    return those(awaited(seen).names(), name -> seen.confirmed().containsKey(name)).stream()
         .map(name -> progress.lookDue(name, s.state().resource().endedAt()))
         .reduce(LastStandby.lookDue(s, seen), MonoTime::earlier);
   }
@@ -312,7 +312,8 @@ public final class SyncPlanner {
         .filter(
             seen ->
                 awaited(seen).count() > 0
-                    && those(awaited(seen).names(), seen.confirmed()::containsKey).size()
+                    && those(awaited(seen).names(), name -> seen.confirmed().containsKey(name))
+                            .size()
                         < s.state().config().fewestConfirmations())
         // The message begins like Patroni's, because operators search for it.
         .map(
@@ -361,7 +362,7 @@ public final class SyncPlanner {
             quorum, standbys.chosen().size(), quorum ? standbys.active() : standbys.chosen()),
         those(s.state().sync().complete(seen), name -> EpochPlanner.hasStreamed(s, name)),
         s.state().sync().behind(seen),
-        those(suitable(s, seen, standbys), seen.confirmed()::containsKey),
+        those(suitable(s, seen, standbys), name -> seen.confirmed().containsKey(name)),
         SyncStandbys.names(
             s.view().orElseThrow().members().values().stream()
                 .filter(SyncPlanner::leaves)
